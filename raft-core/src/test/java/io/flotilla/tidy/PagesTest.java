@@ -29,8 +29,8 @@ class PagesTest {
     private static final Pattern DECLARATION = Pattern.compile("\\b(?:class|record|interface|enum) ([A-Z]\\w*)");
 
     /** The rows of a table whose first column quotes the product's messages. */
-    private static final Pattern QUOTING_ROWS = Pattern.compile(
-            "(?m)^\\| (?:The line says|Message|It reports|`status` reports) \\|.*\n.*\n((?:\\|.*\n)+)");
+    private static final Pattern QUOTING_ROWS =
+            Pattern.compile("(?m)^\\| (?:The line says|Message|It reports|`status` reports) \\|.*\n.*\n((?:\\|.*\n)+)");
     /** Separates the literal parts of a quotation: a value, a further message, a remark, or an appended argument. */
     private static final Pattern GAP = Pattern.compile("\\.\\.\\.|[;`]|\\(.*\\)|(?<=has no room for)");
 
