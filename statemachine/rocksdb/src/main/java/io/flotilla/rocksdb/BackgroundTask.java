@@ -42,10 +42,14 @@ final class BackgroundTask {
     /** Queues the work, unless it is in the queue already. */
     void schedule() {
         if (queued.compareAndSet(false, true)) {
-            executor.execute(() -> {
-                queued.set(false);
-                work.run();
-            });
+            try {
+                executor.execute(() -> {
+                    queued.set(false);
+                    work.run();
+                });
+            } catch (OutOfMemoryError e) {
+                queued.set(false); // no thread could start, so the caller that needs the result does the work
+            }
         }
     }
 }

@@ -2,6 +2,7 @@ package io.flotilla.rocksdb;
 
 import static io.flotilla.rocksdb.Replica.key;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
@@ -9,6 +10,8 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -87,6 +90,28 @@ class WriteBackTest extends Replicas {
         }
         assertThat(tasks.queued).hasSize(2);
         assertThat(replica.count()).isEqualTo(1_000);
+    }
+
+    @Test
+    void updatesAndSyncsContinueWhileNoThreadCanStart() throws Exception {
+        AtomicBoolean atLimit = new AtomicBoolean(true);
+        Executor pool = task -> {
+            if (atLimit.get()) {
+                throw new OutOfMemoryError("unable to create native thread");
+            }
+            tasks.execute(task);
+        };
+        Replica replica = openWith(new RowBudget(CACHE_BYTES, RecentRows::new, BloomBits::new, pool, pool));
+        assertThatCode(() -> replica.fill(0, 50, 1_000)).doesNotThrowAnyException();
+        assertThat(replica.adapter.durableIndex()).isZero();
+        assertThat(replica.adapter.durableIndex()).isEqualTo(1);
+        assertThat(afterACrash(replica).count()).isEqualTo(50);
+
+        atLimit.set(false);
+        replica.fill(50, 100, 1_000);
+        assertThat(replica.adapter.durableIndex()).isEqualTo(1);
+        tasks.runAll();
+        assertThat(afterACrash(replica).count()).isEqualTo(100);
     }
 
     @Test
