@@ -480,8 +480,10 @@ final class Database implements AutoCloseable, Reclaimer.Owner {
         }
     }
 
+    /** Frees everything, and then reports a failed write or fsync, which may have had no caller. */
     @Override
     public void close() {
+        Throwable earlier = closing ? null : walSync.failure();
         if (!closing) {
             closing = true;
             writeBackAndCancel();
@@ -494,9 +496,14 @@ final class Database implements AutoCloseable, Reclaimer.Owner {
             rows.close();
             db.closeE();
         } catch (RocksDBException e) {
-            throw Failures.of(directory, e);
+            if (earlier == null) { // otherwise RocksDB only says that it has seen an error
+                throw Failures.of(directory, e);
+            }
         } finally {
             inUse.writeLock().unlock();
+        }
+        if (earlier != null) {
+            throw Failures.earlier(directory, earlier);
         }
     }
 }

@@ -27,10 +27,12 @@ final class Failures {
 
     /** The exception for each call after a failed write or sync. */
     static RuntimeException again(Path directory, Throwable first) {
-        return first instanceof RuntimeException same
-                ? same
-                : new IllegalStateException(
-                        "an earlier write to RocksDB in " + directory + " has failed: " + first, first);
+        return first instanceof RuntimeException same ? same : earlier(directory, first);
+    }
+
+    static IllegalStateException earlier(Path directory, Throwable first) {
+        return new IllegalStateException(
+                "an earlier write to RocksDB in " + directory + " has failed: " + first, first);
     }
 
     static boolean hasCode(RocksDBException failure, Status.Code code) {

@@ -244,9 +244,15 @@ final class RowCache implements AutoCloseable {
             try {
                 writeFrozen();
             } catch (RuntimeException e) {
-                // the next commit or sync reports a failed write
+                // the next commit, sync or close reports a failed write
             }
         }
+    }
+
+    /** The failure that has ended all writes; null if there is none. */
+    @Nullable
+    Throwable failure() {
+        return failure;
     }
 
     private void requireSound() {

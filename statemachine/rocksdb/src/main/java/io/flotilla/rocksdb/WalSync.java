@@ -23,10 +23,10 @@ final class WalSync {
     private final Runnable fsync;
     private final BackgroundTask task;
 
-    // The lock guards these fields, and is held during a sync.
+    // These fields change under the lock, which is held during a sync.
     private @Nullable Target pending;
     private long durableIndex;
-    private @Nullable Throwable failure;
+    private volatile @Nullable Throwable failure;
 
     /** @param fsync makes RocksDB's WAL durable, or throws */
     WalSync(RowCache rows, Runnable fsync, Executor executor) {
@@ -57,13 +57,19 @@ final class WalSync {
         syncWritten();
     }
 
+    /** The failure of an fsync, or else of a write-back; null if there is none. Does not wait for a sync. */
+    @Nullable
+    Throwable failure() {
+        return failure != null ? failure : rows.failure();
+    }
+
     private synchronized void finishPending() {
         if (pending != null) {
             try {
                 rows.writeBackUpTo(pending.version);
                 syncWritten();
             } catch (RuntimeException e) {
-                // the row cache or this class keeps the failure for the next sync
+                // the row cache or this class keeps the failure for the next sync or close
             }
         }
     }

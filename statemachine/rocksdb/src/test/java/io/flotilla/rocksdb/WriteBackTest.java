@@ -144,6 +144,22 @@ class WriteBackTest extends Replicas {
     }
 
     @Test
+    void closeReportsAFailedBackgroundWriteAndFreesTheDatabase() throws Exception {
+        RuntimeException failure = new IllegalStateException("planted");
+        Replica replica = openWith(tasks.budget(CACHE_BYTES, bytes -> new RecentRows(bytes) {
+            @Override
+            void advance(Owner owner, List<ChangedRows.Row> rows, long version) {
+                throw failure;
+            }
+        }));
+        replica.fill(0, 50, 1_000);
+        tasks.runAll();
+
+        assertThatThrownBy(replica::close).hasMessageContaining("planted").hasCause(failure);
+        assertThat(open("a").count()).isEqualTo(50);
+    }
+
+    @Test
     void failedFsyncIsNeverRetried() throws Exception {
         RuntimeException failure = new UncheckedIOException(new IOException("planted"));
         AtomicInteger fsyncs = new AtomicInteger();
@@ -163,6 +179,7 @@ class WriteBackTest extends Replicas {
             assertThat(sync.advance(1)).isZero();
             assertThatThrownBy(sync::sync).isSameAs(failure);
             assertThat(fsyncs).hasValue(1);
+            assertThat(sync.failure()).isSameAs(failure);
         }
     }
 }
