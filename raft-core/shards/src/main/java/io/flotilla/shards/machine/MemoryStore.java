@@ -71,11 +71,18 @@ public final class MemoryStore implements WriteView {
 
     @Override
     public List<Entry> scan(byte[] from, byte @Nullable [] to, int limit) {
-        return rows.tailMap(from, true).entrySet().stream()
-                .takeWhile(row -> to == null || Arrays.compareUnsigned(row.getKey(), to) < 0)
-                .limit(limit)
-                .map(row -> new Entry(row.getKey().clone(), row.getValue().clone()))
-                .toList();
+        if (limit < 0) {
+            throw new IllegalArgumentException("the limit must be at least 0, not " + limit);
+        }
+        List<Entry> found = new ArrayList<>();
+        // A stream would first count all rows of the tail map.
+        for (var row : rows.tailMap(from, true).entrySet()) {
+            if (found.size() == limit || (to != null && Arrays.compareUnsigned(row.getKey(), to) >= 0)) {
+                break;
+            }
+            found.add(new Entry(row.getKey().clone(), row.getValue().clone()));
+        }
+        return found;
     }
 
     @Override
