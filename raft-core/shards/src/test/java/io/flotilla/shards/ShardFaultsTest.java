@@ -12,12 +12,17 @@ import io.flotilla.Outcome;
 import io.flotilla.rocksdb.WriteView;
 import io.flotilla.shards.client.ShardCalls;
 import io.flotilla.shards.client.StatusReader;
+import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.Report;
+import io.flotilla.shards.format.RowKeys;
+import io.flotilla.shards.format.ShardState;
+import io.flotilla.shards.machine.Step;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -90,6 +95,41 @@ class ShardFaultsTest extends ShardFaults {
             assertThat(cluster.await(cluster.on(id).status(TIMEOUT)).problems())
                     .anyMatch(line -> line.startsWith("the map's leader waits"));
         }
+    }
+
+    @Test
+    void onlyTheKeysInTransitWaitForATargetThatIsDown() {
+        Shards shards = cluster.bootstrap().on("h1");
+        List<String> others = HOSTS.subList(0, 3);
+        pin(Map.of(FIRST, List.of("h4"), FIRST + 1, others, Shards.MAP_GROUP, others));
+        Workload.KEYS.forEach(key -> cluster.await(shards.propose(bytes(key), new byte[100], TIMEOUT)));
+        ShardCalls calls = new ShardCalls(host("h1"), TIMEOUT);
+        Ranges ownedBefore = cluster.await(calls.state(FIRST + 1)).owned;
+        AtomicBoolean given = new AtomicBoolean();
+        cluster.around = (group, command, store, update) -> {
+            given.compareAndSet(false, command.copyBytes()[0] == Step.Give.KIND);
+            return update.call();
+        };
+        cluster.await(shards.startResize(1, TIMEOUT));
+        assertThat(cluster.stage.runUntil(given::get, TIMEOUT.toMillis())).isTrue();
+        cluster.crash("h4");
+        cluster.stage.runFor(10_000);
+
+        ShardState source = cluster.await(calls.state(FIRST + 1));
+        List<CompletableFuture<?>> kept = new ArrayList<>();
+        List<CompletableFuture<?>> inTransit = new ArrayList<>();
+        for (String key : Workload.KEYS) {
+            long hash = RowKeys.hash(bytes(key));
+            if (ownedBefore.at(hash) == Ranges.IN) {
+                (source.owns(hash) ? kept : inTransit).add(shards.propose(bytes(key), new byte[1], TIMEOUT));
+            }
+        }
+        cluster.stage.runFor(10_000);
+        assertThat(kept).isNotEmpty().allSatisfy(call -> assertThat(call).isCompleted());
+        assertThat(inTransit).isNotEmpty().noneMatch(CompletableFuture::isDone);
+
+        cluster.start("h4");
+        inTransit.forEach(cluster::await);
     }
 
     @Test
