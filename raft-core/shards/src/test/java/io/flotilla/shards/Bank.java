@@ -39,6 +39,7 @@ final class Bank implements Accounts.Observer {
     static final String IN_ORDER = "no message is lost or overtaken";
     static final String TOTAL = "the bank's total never changes";
     static final String CUT = "a backup is a consistent cut";
+    static final String NO_IDS_LEFT = "only a repair leaves ids";
     static final String WARNS = "status warns after a repair";
 
     private static final int ACCOUNTS = 10;
@@ -130,12 +131,18 @@ final class Bank implements Accounts.Observer {
         count.accept("consistent cut");
     }
 
-    /** Call it after the reconciliation that follows a repair. */
-    void acknowledgeRepair() {
+    /**
+     * Call it after the reconciliation that follows a repair.
+     *
+     * @param affectsKeys false if the repaired groups had given all keys to healthy ones, and have stayed retired
+     */
+    void acknowledgeRepair(boolean affectsKeys) {
         ShardStatus status = cluster.awaitSettled();
         if (status.groups().stream()
-                .anyMatch(group -> cluster.await(new ShardCalls(cluster.stage.host("h1"), TIMEOUT).report(group.id()))
-                        .usesMessages())) {
+                        .anyMatch(group -> cluster.await(
+                                        new ShardCalls(cluster.stage.host("h1"), TIMEOUT).report(group.id()))
+                                .usesMessages())
+                && affectsKeys) {
             assertThat(status.warnings()).as(WARNS).contains(StatusReader.MESSAGES_IN_DOUBT);
             count.accept("warning after a repair");
         }
@@ -171,7 +178,7 @@ final class Bank implements Accounts.Observer {
                 .as("each refused message returns once")
                 .allMatch(rows -> rows.getOrDefault(Accounts.OPEN_RETURNS, 0L) == 0);
         assertThat(leftOver())
-                .as("only a repair leaves ids")
+                .as(NO_IDS_LEFT)
                 .allMatch(row -> !isCurrent(row) && HiddenKeys.kind(row.key()) == HiddenKeys.RECEIPT);
     }
 

@@ -40,21 +40,21 @@ enum Mistake {
     /** A source applies commands to what it has given, until it drops that. */
     WRITES_AFTER_GIVE("nothing is lost", 1),
     /** A target stores a page whatever its cursor. */
-    TAKE_IGNORES_CURSOR("nothing is lost", 1),
+    TAKE_IGNORES_CURSOR("nothing is lost", 3),
     /** The router takes an unknown outcome for a refusal. */
     REROUTES_UNKNOWN("nothing is repeated", 1),
     /** A group rejects some commands after it has applied them. */
     REJECTS_APPLIED("nothing that was refused is applied", 1),
     /** A backup counts although the shards have changed. */
-    BACKUP_IS_NOT_CHECKED("a backup", 4),
+    BACKUP_IS_NOT_CHECKED("a backup", 6),
     /** A source still owns what it has given. */
     GIVE_KEEPS_OWNERSHIP("one owner", 1),
     /** A repaired group keeps the hashes that another has won. */
     RESOLVE_KEEPS_OWNERSHIP("one owner", 8),
     /** A group answers queries for keys that it does not own. */
-    READS_IGNORE_OWNERSHIP("linearizable from the start", 1),
+    READS_IGNORE_OWNERSHIP("linearizable from the start", 4),
     /** A repaired group answers queries before it is reconciled. */
-    READS_IGNORE_REPAIR("linearizable after repair", 8),
+    READS_IGNORE_REPAIR("linearizable after repair", 2),
     /** A page of a listing lacks its keys. */
     LISTING_SKIPS_KEYS("a listing lacks", 1),
     /** A page of a listing has its keys twice. */
@@ -62,7 +62,7 @@ enum Mistake {
     /** A source keeps a row in the range that it has dropped. */
     DROP_LEAVES_A_ROW("are its own", 2),
     /** A client never sees a newer map than its first. */
-    KEEPS_FIRST_MAP(LastingFault.INVARIANT, 2),
+    KEEPS_FIRST_MAP(LastingFault.INVARIANT, 3),
     /** A group claims to have searched all wanted hashes, also those that it has given away. */
     SEARCH_CLAIMS_ALL_HASHES(SortedSearches.COMPLETE, 4),
     /** A group leaves out the last key that its answer has reached. */
@@ -88,8 +88,8 @@ enum Mistake {
     /** A message does not move with its sender. */
     TAKE_DROPS_MESSAGES(Bank.IN_ORDER, 2),
 
-    /** A message gets a new id when it moves. */
-    TAKE_RENAMES_MESSAGES(Bank.ONCE, 4),
+    /** A message gets a new id when it moves, so its release misses the receipt. */
+    TAKE_RENAMES_MESSAGES(Bank.NO_IDS_LEFT, 6),
 
     /** A receiver forgets an id before the sender has released it. */
     RECEIVER_FORGETS_IDS(Bank.ONCE, 4),
@@ -101,7 +101,7 @@ enum Mistake {
     TAKE_REVERSES_MESSAGES(Bank.IN_ORDER, 4),
 
     /** A receiver stores the id of a refused message without the refusal. */
-    RECEIPT_FORGETS_REFUSAL(Bank.CUT, 4),
+    RECEIPT_FORGETS_REFUSAL(Bank.TOTAL, 4),
 
     /** A held group delivers and settles. */
     HOLD_IS_IGNORED(Bank.CUT, 12),

@@ -21,6 +21,9 @@ final class Owners {
 
     private final List<String> violations = new ArrayList<>();
 
+    /** Whether a group that was repaired since {@link #mark} still held hashes when it stopped. */
+    boolean hasRepairedAHolder;
+
     void onStep(long group, Command command, ShardState state) {
         int repairs = Envelope.repairsOf(command.term());
         Newest last = newest.get(group);
@@ -40,7 +43,8 @@ final class Owners {
 
     /** A repaired group serves nothing until its next step says so. */
     void onRepair(long group, int repairs) {
-        newest.put(group, new Newest(repairs, 0, Ranges.EMPTY, Ranges.EMPTY));
+        Newest last = newest.put(group, new Newest(repairs, 0, Ranges.EMPTY, Ranges.EMPTY));
+        hasRepairedAHolder |= last != null && last.held.sizeOf(Ranges.IN) > 0;
     }
 
     Ranges servedBy(long group) {
@@ -49,6 +53,7 @@ final class Owners {
     }
 
     void mark() {
+        hasRepairedAHolder = false;
         heldSinceMark.clear();
         newest.forEach((group, its) -> heldSinceMark.put(group, its.held));
     }

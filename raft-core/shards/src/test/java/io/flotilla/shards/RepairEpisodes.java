@@ -291,7 +291,8 @@ record RepairEpisodes(
             cluster.await(cluster.on("h1").acceptLoss(status.lost(), TIMEOUT));
         }
         if (hadKeys) {
-            bank.acknowledgeRepair();
+            bank.acknowledgeRepair(owners.hasRepairedAHolder
+                    || status.groups().stream().anyMatch(group -> repaired.contains(group.id())));
         }
     }
 }

@@ -207,8 +207,8 @@ final class ShardRun {
             features.refusedKey = round >= ROUNDS / 2 ? Workload.KEYS.get((int) (seed % 10)) : "";
             injectFault(round);
             checkFilters();
+            owners.check(); // first, because a second owner also breaks the later checks
             features.check();
-            owners.check();
             workload.checkCalls();
             bank.check();
             assertThat(reached).doesNotContainKey(EARLY_FORMAT);
