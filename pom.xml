@@ -449,13 +449,13 @@
       </build>
     </profile>
     <profile>
-      <!-- Runs only the long tests tagged "virtual". They compute for minutes, so they use the optimizing compiler.
+      <!-- Runs only the long tests tagged "virtual". They compute for minutes, so they use the optimizing compiler, with less inlining.
            The campaign shares their JVM and its compiled code. Its seeds are fixed, so that a failure belongs to a change. -->
       <id>virtual</id>
       <properties>
         <groups>long &amp; virtual</groups>
         <excludedGroups/>
-        <flotilla.test.flags>-Xms2g -Xmx4g -XX:+IgnoreUnrecognizedVMOptions -XX:+NeverActAsServerClassMachine -XX:TieredStopAtLevel=4 -XX:+UseTransparentHugePages -ea</flotilla.test.flags>
+        <flotilla.test.flags>-Xms2g -Xmx4g -XX:+IgnoreUnrecognizedVMOptions -XX:+NeverActAsServerClassMachine -XX:TieredStopAtLevel=4 -XX:MaxInlineLevel=5 -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000 -XX:+UseTransparentHugePages -ea</flotilla.test.flags>
         <sim.first>1</sim.first>
         <sim.seeds>16</sim.seeds>
       </properties>
