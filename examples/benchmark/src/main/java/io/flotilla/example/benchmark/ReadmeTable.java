@@ -9,6 +9,8 @@ import java.util.StringJoiner;
 /** Renders the README's headline figures from the raw results. */
 final class ReadmeTable {
     private static final List<String> ROWS = List.of(
+            "orders-rate",
+            "orders-fixed",
             "store-write-c512",
             "store-half-c512",
             "store-read-c512",
