@@ -266,14 +266,27 @@ final class Workload {
                         Objects.requireNonNull(ends.get(each.command())).complete(result));
         drive(load, report -> {
             loads++;
-            report.failures()
-                    .forEach(failure -> Objects.requireNonNull(ends.get((int) failure.index()))
-                            .completeExceptionally(failure.cause()));
+            endFailedAppends(report, ends);
             if (report.applied() + report.failures().size() != commands.size()
                     || !ends.values().stream().allMatch(CompletableFuture::isDone)) {
                 violations.add(ONE_LOAD + ", but ends with " + report);
             }
         });
+    }
+
+    /** A load may leave a command unsent only after a failure of the same key, and must report it as not applied. */
+    private void endFailedAppends(LoadReport<Integer> report, Map<Integer, CompletableFuture<Result>> sent) {
+        Set<String> failedKeys = new HashSet<>();
+        for (LoadReport.Failure<Integer> failure : report.failures()) {
+            CompletableFuture<Result> end = sent.get((int) failure.index());
+            if (end != null) {
+                failedKeys.add(failure.command().key());
+                end.completeExceptionally(failure.cause());
+            } else if (!failedKeys.contains(failure.command().key())
+                    || failure.cause().outcome() != Outcome.NOT_APPLIED) {
+                violations.add(ONE_LOAD + ", but has not sent " + failure);
+            }
+        }
     }
 
     private void drive(BulkLoad<Integer, Result> load, Consumer<LoadReport<Integer>> onEnd) {
