@@ -74,6 +74,8 @@
     <flotilla.jvm.flags>--add-opens java.base/jdk.internal.misc=ALL-UNNAMED --add-opens java.base/java.nio=ALL-UNNAMED --add-opens java.base/sun.nio.ch=ALL-UNNAMED --enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow</flotilla.jvm.flags>
     <!-- True where the command line names the tests: then the other executions of Surefire, which would run the same ones, do not. -->
     <flotilla.named.tests>false</flotilla.named.tests>
+    <!-- Skips the second run of the TLS tests, on the JDK's provider. -->
+    <flotilla.jdkTls.skip>${flotilla.named.tests}</flotilla.jdkTls.skip>
     <!-- JUnit and jqwik tags that a run leaves out. The profiles "checks" and "long" run those tests. -->
     <excludedGroups>slow,long</excludedGroups>
     <!-- Test JVMs per module. Two modules are built at once, so a second JVM repays its start only in longer runs. -->
@@ -83,7 +85,7 @@
     <!-- The profile "checks" overrides the next two properties. -->
     <flotilla.javadoc.phase>install</flotilla.javadoc.phase>
     <flotilla.errorprone/>
-    <!-- A regular expression for the paths that Error Prone skips. .ci/run names the tests that a release has checked. -->
+    <!-- A regular expression for the paths that Error Prone skips. .ci/run names the files that a release has checked. -->
     <flotilla.unlinted>none</flotilla.unlinted>
     <!-- Set by the profiles of later JDKs. -->
     <flotilla.lint.later/>
@@ -195,6 +197,8 @@
               <!-- These hooks allocate inside regular expressions, and AllocationMeter would blame the parser. -->
               <jazzer.disabled_hooks>com.code_intelligence.jazzer.sanitizers.RegexRoadblocks</jazzer.disabled_hooks>
               <io.netty.leakDetection.level>paranoid</io.netty.leakDetection.level>
+              <!-- A leak's report shows the allocation. A stack trace of each access is slow; set 4 to debug a leak. -->
+              <io.netty.leakDetection.targetRecords>0</io.netty.leakDetection.targetRecords>
             </systemPropertyVariables>
           </configuration>
         </plugin>
@@ -428,6 +432,8 @@
                 <goals><goal>test</goal></goals>
                 <configuration>
                   <includes><include>**/*FuzzTest.java</include></includes>
+                  <!-- Jazzer's start takes longer than the stored inputs. -->
+                  <forkCount>1</forkCount>
                   <excludes><exclude>none</exclude></excludes>
                   <groups>any() | none()</groups>
                   <skip>${flotilla.named.tests}</skip>

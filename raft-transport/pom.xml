@@ -42,7 +42,7 @@
               <includes><include>**/*Tls*Test.java</include><include>**/HostNamesTest.java</include></includes>
               <systemPropertyVariables><io.netty.handler.ssl.noOpenSsl>true</io.netty.handler.ssl.noOpenSsl></systemPropertyVariables>
               <reportNameSuffix>jdk</reportNameSuffix>
-              <skip>${flotilla.named.tests}</skip>
+              <skip>${flotilla.jdkTls.skip}</skip>
             </configuration>
           </execution>
         </executions>

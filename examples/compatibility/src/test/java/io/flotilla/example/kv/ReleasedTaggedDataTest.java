@@ -84,6 +84,7 @@ class ReleasedTaggedDataTest {
 
     /** The three clusters run together, so that the test waits for the TTL only once. */
     @Test
+    @Tag("release")
     void storedTtlEndsOnTheNodesAndInRestoredBackups() throws Exception {
         ReleasedNodes.unpack("33cc8c10", directory);
         try (ReleasedNodes nodes = ReleasedNodes.asRecorded(directory, NODES);
