@@ -104,11 +104,6 @@ enum Surface {
         Collection<Class<?>> types() throws IOException {
             return publicTypes(JsonCodecs.class, "io.flotilla.json");
         }
-
-        @Override
-        boolean isReleased() {
-            return false;
-        }
     },
 
     /** The Spring Boot starter.  */
@@ -116,11 +111,6 @@ enum Surface {
         @Override
         Collection<Class<?>> types() throws IOException {
             return publicTypes(FlotillaCustomizer.class, "io.flotilla.spring");
-        }
-
-        @Override
-        boolean isReleased() {
-            return false;
         }
     },
 
