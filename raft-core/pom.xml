@@ -3,7 +3,7 @@
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
-  <parent><groupId>io.flotilla</groupId><artifactId>flotilla-parent</artifactId><version>0.9.0</version></parent>
+  <parent><groupId>io.flotilla</groupId><artifactId>flotilla-parent</artifactId><version>0.10.0</version></parent>
   <artifactId>flotilla-raft-core</artifactId>
   <name>Flotilla: core</name>
 
@@ -21,6 +21,8 @@
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-statemachine</artifactId><type>test-jar</type></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
+    <!-- PlantedMistakeTest runs the properties against a changed protocol. -->
+    <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.code-intelligence</groupId><artifactId>jazzer-junit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.jetbrains.kotlinx</groupId><artifactId>lincheck-jvm</artifactId><scope>test</scope></dependency>
@@ -116,7 +118,7 @@
                     <param>io.flotilla.transcript.ScenarioTest</param>
                   </targetTests>
                   <!-- Its seeds would run for minutes against every mutant. -->
-                  <excludedTestClasses><param>io.flotilla.raft.ProtocolProperties</param></excludedTestClasses>
+                  <excludedTestClasses><param>io.flotilla.raft.ProtocolProperties</param><param>io.flotilla.raft.PlantedMistakeTest</param></excludedTestClasses>
                   <argLine>${flotilla.jvm.flags} ${flotilla.test.flags} -Dproject.basedir=${project.basedir}</argLine>
                   <threads>2</threads>
                   <timestampedReports>false</timestampedReports>

@@ -3,7 +3,7 @@
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
-  <parent><groupId>io.flotilla</groupId><artifactId>flotilla-examples</artifactId><version>0.9.0</version></parent>
+  <parent><groupId>io.flotilla</groupId><artifactId>flotilla-examples</artifactId><version>0.10.0</version></parent>
   <artifactId>flotilla-example-benchmark</artifactId>
   <name>Flotilla example: benchmark</name>
 
@@ -20,6 +20,13 @@
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-rocksdb</artifactId><version>${project.version}</version></dependency>
     <!-- Its Thrift structs, for the benchmark of serialization. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-ondisk</artifactId><version>${project.version}</version></dependency>
+    <!-- The applications that orders.sh and documents.sh measure. The orders' rules need no Spring Boot. -->
+    <dependency>
+      <groupId>io.flotilla</groupId><artifactId>flotilla-example-orders</artifactId><version>${project.version}</version>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-json</artifactId><version>${project.version}</version></dependency>
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-documents</artifactId><version>${project.version}</version></dependency>
     <!-- The small benchmarks: protocol step and save path. -->
     <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId></dependency>
     <!-- The certificates and the recommended provider for runs with TLS. -->

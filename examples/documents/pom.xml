@@ -3,7 +3,7 @@
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
-  <parent><groupId>io.flotilla</groupId><artifactId>flotilla-examples</artifactId><version>0.9.0</version></parent>
+  <parent><groupId>io.flotilla</groupId><artifactId>flotilla-examples</artifactId><version>0.10.0</version></parent>
   <artifactId>flotilla-example-documents</artifactId>
   <name>Flotilla example: documents</name>
 
@@ -11,9 +11,9 @@
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-rocksdb</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-server</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-shards</artifactId></dependency>
-    <!-- Only the demo and the benchmark use it, to start and call host processes. -->
+    <!-- Only the demo uses it, to start server processes. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-infrastructure</artifactId><version>${project.version}</version></dependency>
-    <!-- Only the benchmark uses it, to take a backup. -->
+    <!-- Only the upgrade test of examples/compatibility uses it, from this module's class path. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-cli</artifactId></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-statemachine</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <!-- Tests the manual's code for metrics. -->

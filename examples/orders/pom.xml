@@ -3,7 +3,7 @@
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
-  <parent><groupId>io.flotilla</groupId><artifactId>flotilla-examples</artifactId><version>0.9.0</version></parent>
+  <parent><groupId>io.flotilla</groupId><artifactId>flotilla-examples</artifactId><version>0.10.0</version></parent>
   <artifactId>flotilla-example-orders</artifactId>
   <name>Flotilla example: orders</name>
 
@@ -18,7 +18,7 @@
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-webmvc</artifactId><version>${spring-boot4.version}</version></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-actuator</artifactId><version>${spring-boot4.version}</version></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-shards-testkit</artifactId><version>${project.version}</version><scope>test</scope></dependency>
-    <!-- Only the demo and the benchmark use these two, to show the status and to start server processes. -->
+    <!-- Only the demo uses these two, to show the status and to start server processes. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-cli</artifactId></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-infrastructure</artifactId><version>${project.version}</version></dependency>
   </dependencies>

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ReleasedProgramTest {
     private static final String RELEASE_07 = "a7d10047";
     private static final String RELEASE_08 = "eb7e2986";
+    private static final String RELEASE_09 = "d6df9380";
 
     private final Path directory;
 
@@ -27,6 +28,17 @@ class ReleasedProgramTest {
     }
 
     @Test
+    void apiAndToolAnswerAsInRelease09() throws Exception {
+        assertThat(run(RELEASE_09)).contains("right: calls");
+    }
+
+    @Test
+    void dataOfRelease09IsKept() throws Exception {
+        assertThat(run(RELEASE_09, "check", directory.resolve("fixture"))).contains("right: check");
+    }
+
+    @Test
+    @Tag("release")
     void apiAndToolAnswerAsInRelease08() throws Exception {
         assertThat(run(RELEASE_08)).contains("right: calls");
     }

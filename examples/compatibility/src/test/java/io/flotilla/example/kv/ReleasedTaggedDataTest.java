@@ -49,7 +49,7 @@ class ReleasedTaggedDataTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"81fb7912", "33cc8c10", "6927f259", "a7d10047", "eb7e2986"})
+    @ValueSource(strings = {"81fb7912", "33cc8c10", "6927f259", "a7d10047", "eb7e2986", "d6df9380"})
     void everyNodeHasEveryValueRevisionAndTtl(String release) throws Exception {
         JsonObject saved = unpack(release);
         try (ReleasedNodes nodes = ReleasedNodes.asRecorded(directory, NODES)) {
@@ -72,7 +72,8 @@ class ReleasedTaggedDataTest {
         "33cc8c10, true",
         "6927f259, false",
         "a7d10047, false",
-        "eb7e2986, false"
+        "eb7e2986, false",
+        "d6df9380, false"
     })
     void backupIsRestoredWithEveryValueRevisionAndTtl(String release, boolean regroups) throws Exception {
         JsonObject expected = unpack(release).getAsJsonObject("backup");
