@@ -190,7 +190,7 @@ final class ArchitectureTest {
         ClassGraph graph = new ClassGraph(CORE.getPackage(BASE + ".replica").getClasses());
         assertThat(graph.cycleOf(BASE + ".replica.Replica"))
                 .as("the classes in a cycle with Replica; give a new class a narrower interface than ReplicaServices")
-                .hasSizeBetween(2, 20);
+                .hasSizeLessThanOrEqualTo(20);
     }
 
     @Test

@@ -72,7 +72,7 @@ public final class ChaosRun {
         releasePercent = 2 + random.nextInt(30);
         drawer = new MessageReplayBuffer(random);
         forger = new Forger(random, nodes.length);
-        Checks all = allChecks(new Majorities(group.membership()));
+        Checks all = allChecks();
         boolean preVote = !random.chance(25);
         boolean checkQuorum = !random.chance(25);
         for (int i = 0; i < nodes.length; i++) {
@@ -96,7 +96,7 @@ public final class ChaosRun {
         }
     }
 
-    private Checks allChecks(Majorities majorities) {
+    private Checks allChecks() {
         LeaderContact contact = new LeaderContact();
         FlowChecks flow = new FlowChecks(checks);
         return new AllChecks(
@@ -108,7 +108,7 @@ public final class ChaosRun {
                 flow,
                 new TransferChecks(checks, flow),
                 new AckChecks(checks),
-                new ReadChecks(majorities),
+                new ReadChecks(checks.quorums()),
                 new MemoryChecks(),
                 new WireChecks());
     }

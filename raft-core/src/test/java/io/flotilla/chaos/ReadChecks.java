@@ -10,6 +10,7 @@ import io.flotilla.model.Update;
 import io.flotilla.raft.RoleKind;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.LongPredicate;
 
 /**
  * A leader serves a read only if a quorum was in its term after the read arrived (thesis §6.4). A member confirms that
@@ -17,11 +18,11 @@ import java.util.Map;
  * not count.
  */
 final class ReadChecks implements Checks {
-    private final Majorities majorities;
+    private final Quorums quorums;
     private final Map<Long, View> views = new HashMap<>();
 
-    ReadChecks(Majorities majorities) {
-        this.majorities = majorities;
+    ReadChecks(Quorums quorums) {
+        this.quorums = quorums;
     }
 
     @Override
@@ -67,10 +68,11 @@ final class ReadChecks implements Checks {
         String read = asker + "/" + readId;
         View view = view(node);
         Long before = view.asked.get(read);
+        LongPredicate confirms =
+                id -> before != null && (id == node.id() || id == asker || view.answered.getOrDefault(id, 0L) > before);
         Checks.expect(
-                before != null
-                        && majorities.agree(
-                                id -> id == node.id() || id == asker || view.answered.getOrDefault(id, 0L) > before),
+                quorums.beforeThisIteration(node).agree(confirms)
+                        || quorums.now(node).agree(confirms),
                 node,
                 "serves a read that no quorum confirmed, asked after round " + before,
                 read + ", answered " + view.answered);

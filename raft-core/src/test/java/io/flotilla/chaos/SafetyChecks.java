@@ -1,5 +1,11 @@
 package io.flotilla.chaos;
 
+import static io.flotilla.chaos.Guarantee.ELECTION_SAFETY;
+import static io.flotilla.chaos.Guarantee.LEADER_COMPLETENESS;
+import static io.flotilla.chaos.Guarantee.LINEARIZABLE_READS;
+import static io.flotilla.chaos.Guarantee.LOG_MATCHING;
+import static io.flotilla.chaos.Guarantee.STATE_MACHINE_SAFETY;
+
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.HardState;
 import io.flotilla.model.LogWrite;
@@ -12,6 +18,7 @@ import io.flotilla.model.Message.RequestVote;
 import io.flotilla.model.Message.VoteResponse;
 import io.flotilla.model.Update;
 import io.flotilla.raft.RoleKind;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,11 +29,11 @@ import java.util.TreeMap;
 /**
  * The invariants of a group (thesis Figure 3.2, plus those of an asynchronous store): election safety, one vote per
  * term, monotonic terms, persist before send, leader append-only, log matching, leader completeness, commit only by
- * quorum, state machine safety, durability by writeId, and read index. The group has one membership, which may be
- * joint.
+ * quorum, state machine safety, durability by writeId, and read index. Each rule supports one {@link Guarantee}.
  */
 public final class SafetyChecks implements Checks {
-    private final Majorities majorities;
+    private final Set<Guarantee> checked;
+    private final Quorums quorums;
     private final SortedMap<Long, NodeView> views = new TreeMap<>();
     private final Map<Long, Long> leaders = new HashMap<>();
     /** By voter and term, as {@link #key}. */
@@ -35,6 +42,11 @@ public final class SafetyChecks implements Checks {
     private final Map<Long, Long> entries = new HashMap<>();
     /** The committed entries. */
     private final EntryChain committed = new EntryChain();
+
+    /** The highest index that was first committed in each term. */
+    private final TreeMap<Long, Long> committedByTerm = new TreeMap<>();
+    /** The majorities that have committed the last committed entry. */
+    private Majorities committedBy;
 
     private long leadersSeen;
     private long truncations;
@@ -45,9 +57,20 @@ public final class SafetyChecks implements Checks {
         this(ProtocolCluster.membership(voters, 0));
     }
 
-    /** For a group in which {@code membership} is in force. */
+    /** For a group that starts with {@code membership}. */
     public SafetyChecks(Membership membership) {
-        majorities = new Majorities(membership);
+        this(membership, EnumSet.allOf(Guarantee.class));
+    }
+
+    /** Checks only the rules of these guarantees. */
+    SafetyChecks(Membership membership, Set<Guarantee> checked) {
+        this.checked = checked;
+        quorums = new Quorums(membership);
+        committedBy = new Majorities(membership);
+    }
+
+    Quorums quorums() {
+        return quorums;
     }
 
     /** The leader of {@code term}; 0 for none. */
@@ -108,17 +131,19 @@ public final class SafetyChecks implements Checks {
     public void onSend(ProtocolNode node, Message message) {
         HardState disk = node.disk().hardState();
         if (!(message instanceof PreVote) && !(message instanceof PreVoteResponse response && response.granted())) {
-            Checks.expect(message.term() <= disk.term(), node, "tells a term that is not durable", message);
+            expect(ELECTION_SAFETY, message.term() <= disk.term(), node, "tells a term that is not durable", message);
         }
         if (message instanceof VoteResponse response && response.granted()) {
-            Checks.expect(
+            expect(
+                    ELECTION_SAFETY,
                     disk.term() == response.term() && disk.vote() == response.to(),
                     node,
                     "grants a vote that is not durable",
                     message);
             vote(node, response.term(), response.to());
         } else if (message instanceof RequestVote request) {
-            Checks.expect(
+            expect(
+                    ELECTION_SAFETY,
                     disk.term() == request.term() && disk.vote() == node.id(),
                     node,
                     "asks for votes before its own is durable",
@@ -131,10 +156,16 @@ public final class SafetyChecks implements Checks {
 
     private void acknowledged(ProtocolNode node, ReplicateAck ack) {
         NodeView view = view(node);
-        Checks.expect(view.disk.agrees(view.memory, ack.matchIndex()), node, "acknowledges what is not durable", ack);
+        expect(
+                LEADER_COMPLETENESS,
+                view.disk.agrees(view.memory, ack.matchIndex()),
+                node,
+                "acknowledges what is not durable",
+                ack);
         NodeView leader = views.get(ack.to());
         if (leader != null && leader.leaderTerm == ack.term()) {
-            Checks.expect(
+            expect(
+                    LOG_MATCHING,
                     view.disk.agrees(leader.memory, ack.matchIndex()),
                     node,
                     "acknowledges what its leader does not have",
@@ -145,18 +176,21 @@ public final class SafetyChecks implements Checks {
     @Override
     public void onWrite(ProtocolNode node, LogWrite write) {
         NodeView view = view(node);
-        Checks.expect(write.writeId() == view.lastWriteId + 1, node, "skips a writeId", write);
+        expect(LOG_MATCHING, write.writeId() == view.lastWriteId + 1, node, "skips a writeId", write);
         view.lastWriteId = write.writeId();
         for (EntryBlock block : write.blocks()) {
             if (block.firstIndex() <= view.memory.last()) {
                 truncations++;
-                Checks.expect(
+                expect(
+                        LOG_MATCHING,
                         view.leaderTerm == 0 || view.leaderTerm != node.raft().term(),
                         node,
                         "leads and overwrites its log",
                         block);
-                Checks.expect(
-                        !view.memory.agrees(committed, block.firstIndex()),
+                expect(
+                        LEADER_COMPLETENESS,
+                        block.firstIndex() > committedUpTo(node.raft().term())
+                                || !view.memory.agrees(committed, block.firstIndex()),
                         node,
                         "overwrites what is committed",
                         block);
@@ -165,7 +199,7 @@ public final class SafetyChecks implements Checks {
             for (long index = block.firstIndex(); index <= block.lastIndex(); index++) {
                 long hash = view.memory.hashAt(index);
                 Long known = entries.putIfAbsent(key(index, block.term()), hash);
-                Checks.expect(known == null || known == hash, node, "breaks log matching at " + index, block);
+                expect(LOG_MATCHING, known == null || known == hash, node, "breaks log matching at " + index, block);
             }
         }
     }
@@ -174,7 +208,7 @@ public final class SafetyChecks implements Checks {
     public void onSaved(ProtocolNode node, LogWrite write) {
         NodeView view = view(node);
         HardState hardState = node.disk().hardState();
-        Checks.expect(hardState.term() >= view.durableTerm, node, "has a durable term that fell", write);
+        expect(ELECTION_SAFETY, hardState.term() >= view.durableTerm, node, "has a durable term that fell", write);
         view.durableTerm = hardState.term();
         if (hardState.vote() != 0) {
             vote(node, hardState.term(), hardState.vote());
@@ -184,7 +218,12 @@ public final class SafetyChecks implements Checks {
         }
         claimsOnlyWhatIsDurable(node, view);
         if (committed.last() > 0) {
-            Checks.expect(isDurable(committed.last(), committed), node, "lost what is committed", write);
+            expect(
+                    LEADER_COMPLETENESS,
+                    isDurable(committedBy, committed.last(), committed),
+                    node,
+                    "lost what is committed",
+                    write);
         }
     }
 
@@ -199,12 +238,22 @@ public final class SafetyChecks implements Checks {
             view.leaderTerm = 0;
         }
         commits(node, view);
-        Checks.expect(
-                update.applyTo <= node.raft().commitIndex(), node, "applies what is not committed", update.applyTo);
-        Checks.expect(view.disk.agrees(committed, update.applyTo), node, "applies what is not durable", update.applyTo);
+        expect(
+                STATE_MACHINE_SAFETY,
+                update.applyTo <= node.raft().commitIndex(),
+                node,
+                "applies what is not committed",
+                update.applyTo);
+        expect(
+                STATE_MACHINE_SAFETY,
+                view.disk.agrees(committed, update.applyTo),
+                node,
+                "applies what is not durable",
+                update.applyTo);
         for (Long dropped : update.readsDropped) {
-            Checks.expect(view.reads.remove(dropped) != null, node, "ends a read twice", dropped);
+            expect(LINEARIZABLE_READS, view.reads.remove(dropped) != null, node, "ends a read twice", dropped);
         }
+        quorums.onUpdate(node, update);
     }
 
     private void leads(ProtocolNode node, NodeView view) {
@@ -215,36 +264,71 @@ public final class SafetyChecks implements Checks {
         view.leaderTerm = term;
         leadersSeen++;
         Long other = leaders.putIfAbsent(term, node.id());
-        Checks.expect(other == null, node, "leads a term that had a leader", "term " + term + ", leader " + other);
-        Checks.expect(majorities.decides(node.id()), node, "leads and is a learner", term);
+        expect(
+                ELECTION_SAFETY,
+                other == null,
+                node,
+                "leads a term that had a leader",
+                "term " + term + ", leader " + other);
+        expect(ELECTION_SAFETY, quorums.mayLead(node), node, "leads and is a learner", term);
         HardState disk = node.disk().hardState();
-        Checks.expect(
-                disk.term() == term && disk.vote() == node.id(), node, "leads before its own vote is durable", disk);
-        Checks.expect(
-                view.memory.agrees(committed, committed.last()),
+        expect(
+                ELECTION_SAFETY,
+                disk.term() == term && disk.vote() == node.id(),
+                node,
+                "leads before its own vote is durable",
+                disk);
+        expect(
+                LEADER_COMPLETENESS,
+                view.memory.agrees(committed, committedUpTo(term)),
                 node,
                 "leads and lacks what is committed",
-                "commit " + committed.last() + ", last " + view.memory.last());
+                "commit " + committedUpTo(term) + ", last " + view.memory.last());
     }
 
     private void commits(ProtocolNode node, NodeView view) {
         long commit = node.raft().commitIndex();
-        Checks.expect(commit >= view.commit, node, "has a commit index that fell", commit);
+        expect(STATE_MACHINE_SAFETY, commit >= view.commit, node, "has a commit index that fell", commit);
         view.commit = commit;
         if (commit > committed.last()) {
-            Checks.expect(isDurable(commit, view.memory), node, "commits without a quorum", commit);
-            Checks.expect(view.memory.agrees(committed, committed.last()), node, "commits another history", commit);
+            long term = node.raft().term();
+            committedBy = quorums.beforeThisIteration(node);
+            expect(
+                    LEADER_COMPLETENESS,
+                    isDurable(committedBy, commit, view.memory),
+                    node,
+                    "commits without a quorum",
+                    commit);
+            expect(
+                    LEADER_COMPLETENESS,
+                    node.raft().role() != RoleKind.LEADER || view.memory.termAt(commit) == term,
+                    node,
+                    "commits an entry of an earlier term by counting replicas",
+                    "index " + commit + ", term " + view.memory.termAt(commit));
+            committedByTerm.put(view.memory.termAt(commit), commit);
+            expect(
+                    STATE_MACHINE_SAFETY,
+                    view.memory.agrees(committed, committed.last()),
+                    node,
+                    "commits another history",
+                    commit);
             committed.extendFrom(view.memory, commit);
         }
-        Checks.expect(view.memory.agrees(committed, commit), node, "commits what others did not", commit);
+        expect(
+                STATE_MACHINE_SAFETY,
+                view.memory.agrees(committed, commit),
+                node,
+                "commits what others did not",
+                commit);
     }
 
     @Override
     public void onApply(ProtocolNode node, long first, long last, List<EntryBlock> blocks) {
         NodeView view = view(node);
-        Checks.expect(first == view.applied + 1, node, "applies out of order", first);
+        expect(STATE_MACHINE_SAFETY, first == view.applied + 1, node, "applies out of order", first);
         view.applied = last;
-        Checks.expect(
+        expect(
+                STATE_MACHINE_SAFETY,
                 !blocks.isEmpty()
                         && blocks.get(0).firstIndex() <= first
                         && blocks.get(blocks.size() - 1).lastIndex() >= last,
@@ -253,7 +337,8 @@ public final class SafetyChecks implements Checks {
                 blocks);
         for (EntryBlock block : blocks) {
             long at = Math.min(block.lastIndex(), last);
-            Checks.expect(
+            expect(
+                    STATE_MACHINE_SAFETY,
                     committed.last() >= at && committed.termAt(at) == block.term(),
                     node,
                     "applies another entry at " + at,
@@ -264,9 +349,13 @@ public final class SafetyChecks implements Checks {
     @Override
     public void onRead(ProtocolNode node, Update.ReadReady ready) {
         Long least = view(node).reads.remove(ready.readId());
-        Checks.expect(least != null, node, "ends a read twice", ready);
-        Checks.expect(
-                least != null && ready.index() >= least, node, "serves a stale read", ready + ", committed " + least);
+        expect(LINEARIZABLE_READS, least != null, node, "ends a read twice", ready);
+        expect(
+                LINEARIZABLE_READS,
+                least != null && ready.index() >= least,
+                node,
+                "serves a stale read",
+                ready + ", committed " + least);
         readsServed++;
     }
 
@@ -283,8 +372,9 @@ public final class SafetyChecks implements Checks {
     }
 
     /** A durable index is a claim about the disk, whatever writes are still in flight. */
-    private static void claimsOnlyWhatIsDurable(ProtocolNode node, NodeView view) {
-        Checks.expect(
+    private void claimsOnlyWhatIsDurable(ProtocolNode node, NodeView view) {
+        expect(
+                LEADER_COMPLETENESS,
                 view.disk.agrees(view.memory, node.raft().durableIndex()),
                 node,
                 "takes for durable what is not",
@@ -299,14 +389,24 @@ public final class SafetyChecks implements Checks {
         if (matched == view.matched) {
             return;
         }
-        Checks.expect(matched > view.matched, node, "says that all have less than they had", matched);
+        expect(LEADER_COMPLETENESS, matched > view.matched, node, "says that all have less than they had", matched);
         view.matched = matched;
         for (NodeView each : views.values()) {
-            Checks.expect(each.disk.agrees(view.memory, matched), node, "says that all have", matched);
+            expect(LEADER_COMPLETENESS, each.disk.agrees(view.memory, matched), node, "says that all have", matched);
         }
     }
 
-    private boolean isDurable(long index, EntryChain chain) {
+    /** The last entry that was committed in {@code term} or before. Late votes can elect a leader of an old term. */
+    private long committedUpTo(long term) {
+        Map.Entry<Long, Long> found = committedByTerm.floorEntry(term);
+        return found == null ? 0 : found.getValue();
+    }
+
+    private void expect(Guarantee guarantee, boolean holds, ProtocolNode node, String what, Object detail) {
+        Checks.expect(holds || !checked.contains(guarantee), node, what, detail);
+    }
+
+    private boolean isDurable(Majorities majorities, long index, EntryChain chain) {
         return majorities.agree(id -> {
             NodeView view = views.get(id);
             return view != null && view.disk.agrees(chain, index);
@@ -315,7 +415,7 @@ public final class SafetyChecks implements Checks {
 
     private void vote(ProtocolNode node, long term, long candidate) {
         Long before = votes.putIfAbsent(key(node.id(), term), candidate);
-        Checks.expect(before == null || before == candidate, node, "votes twice", "term " + term);
+        expect(ELECTION_SAFETY, before == null || before == candidate, node, "votes twice", "term " + term);
     }
 
     /** A number and a term as one: there are far fewer terms here than the bits allow. */

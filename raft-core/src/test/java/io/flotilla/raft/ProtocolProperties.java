@@ -3,22 +3,89 @@ package io.flotilla.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.chaos.ChaosRun;
+import io.flotilla.chaos.Guarantee;
+import io.flotilla.chaos.Schedule;
+import io.flotilla.chaos.ScheduleReport;
+import io.flotilla.chaos.ScheduleRun;
+import io.flotilla.chaos.Schedules;
 import io.flotilla.sim.run.Replay;
+import net.jqwik.api.AfterFailureMode;
+import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.PropertyDefaults;
+import net.jqwik.api.Provide;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.lifecycle.AddLifecycleHook;
 import net.jqwik.api.statistics.Statistics;
 
 /**
- * Runs the protocol under random faults. Each seed runs one group for thousands of steps, five million in all (14 s on
- * one core). A failure prints the command that repeats its seed.
+ * Runs the protocol under faults. For each of Raft's guarantees, jqwik generates schedules of actions, and shrinks one
+ * that fails. A further property runs long seeded histories with all checks and a recovery phase. Each failure prints
+ * the command that repeats it.
  */
+@AddLifecycleHook(ScheduleReport.class)
+@PropertyDefaults(tries = 500, shrinking = ShrinkingMode.FULL, afterFailure = AfterFailureMode.PREVIOUS_SEED)
 class ProtocolProperties {
     private static final int STEPS = 5_000;
 
+    @Property
+    void electionSafety(@ForAll("schedules") Schedule schedule) {
+        ScheduleRun run = run(schedule, Guarantee.ELECTION_SAFETY);
+        expectOften("three terms have a leader", run.checks().leadersSeen() >= 3);
+    }
+
+    @Property
+    void logMatching(@ForAll("schedules") Schedule schedule) {
+        ScheduleRun run = run(schedule, Guarantee.LOG_MATCHING);
+        expectOften("a follower replaces entries", run.checks().truncations() > 0);
+    }
+
+    @Property
+    void leaderCompleteness(@ForAll("schedules") Schedule schedule) {
+        ScheduleRun run = run(schedule, Guarantee.LEADER_COMPLETENESS);
+        expectOften("the voters change", run.hasChangedVoters());
+    }
+
+    @Property
+    void stateMachineSafety(@ForAll("schedules") Schedule schedule) {
+        ScheduleRun run = run(schedule, Guarantee.STATE_MACHINE_SAFETY);
+        expectOften("ten entries are committed", run.checks().committedIndex() >= 10);
+    }
+
+    @Property
+    void linearizableReads(@ForAll("schedules") Schedule schedule) {
+        ScheduleRun run = run(schedule, Guarantee.LINEARIZABLE_READS);
+        expectOften("a read is served", run.checks().readsServed() > 0);
+    }
+
+    @Provide
+    Arbitrary<Schedule> schedules() {
+        return Schedules.any();
+    }
+
+    private static ScheduleRun run(Schedule schedule, Guarantee guarantee) {
+        ScheduleRun run = new ScheduleRun(schedule, guarantee);
+        try {
+            schedule.actions().forEach(run::perform);
+        } catch (RuntimeException | AssertionError e) {
+            throw new ScheduleReport.Violation(schedule, guarantee, e);
+        }
+        return run;
+    }
+
+    /** Fails the property if the generated schedules rarely reach a situation that tests its guarantee. */
+    private static void expectOften(String situation, boolean reached) {
+        if (System.getProperty(Schedules.REPLAY_PROPERTY) == null) {
+            Statistics.label(situation)
+                    .collect(reached)
+                    .coverage(share -> share.check(true).percentage(percent -> percent >= 10));
+        }
+    }
+
     @Property(tries = 1_000, shrinking = ShrinkingMode.OFF)
-    void nothingBreaksTheInvariantsAndPeaceRestoresTheGroup(@ForAll long drawn) {
+    void invariantsHoldUnderAllFaultsAndTheGroupRecovers(@ForAll long drawn) {
         long seed = Long.getLong("protocol.seed", drawn);
         ChaosRun run = new ChaosRun(seed);
         try {

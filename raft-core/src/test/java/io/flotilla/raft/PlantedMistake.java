@@ -1,0 +1,94 @@
+package io.flotilla.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import javax.tools.ToolProvider;
+
+/** A bug in the protocol, made by editing a copy of its source, so that the product needs no switch for it. */
+enum PlantedMistake {
+    SECOND_VOTE(
+            "electionSafety",
+            new Edit("Election", "(raft.vote() == 0 && raft.leaderId() == 0)", "raft.leaderId() == 0"),
+            new Edit("Raft", "Invariants.check(vote == 0 || vote == candidate,", "Invariants.check(true,")),
+    NO_LOG_CHECK_IN_A_VOTE(
+            "leaderCompleteness",
+            new Edit("RaftLog", "return lastTerm > lastTerm() ||", "return true || lastTerm > lastTerm() ||")),
+    COMMIT_OF_AN_OLD_TERM(
+            "leaderCompleteness",
+            new Edit("Leader", "index > log.commit() && log.termAt(index) == raft().term()", "index > log.commit()")),
+    ACKNOWLEDGEMENT_BEFORE_THE_SYNC(
+            "leaderCompleteness",
+            new Edit("Outbox", "if (message instanceof ReplicateAck || message instanceof", "if (message instanceof")),
+    EARLY_READ(
+            "linearizableReads", new Edit("Leader", "reads.confirm(confirmed);", "reads.confirm(reads.sequence());")),
+    NO_CHECK_OF_THE_PREVIOUS_TERM(
+            "logMatching",
+            new Edit(
+                    "Follower",
+                    "log.termAt(message.previousIndex()) != message.previousTerm()",
+                    "message.previousIndex() > log.lastIndex()")),
+    APPLY_BEFORE_THE_COMMIT(
+            "stateMachineSafety",
+            new Edit("RaftLog", "return Math.min(commit, memory.durableIndex());", "return memory.durableIndex();"));
+
+    private record Edit(String type, String right, String wrong) {}
+
+    /** The method of {@link ProtocolProperties} that must find the mistake. */
+    final String property;
+
+    @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
+    private final List<Edit> edits;
+
+    PlantedMistake(String property, Edit... edits) {
+        this.property = property;
+        this.edits = List.of(edits);
+    }
+
+    /** Compiles the edited classes into a directory, and returns a loader of the protocol and its tests with them. */
+    URLClassLoader plant(Path directory) throws IOException {
+        Path sources = Path.of(System.getProperty("project.basedir"), "src/main/java/io/flotilla/raft");
+        List<String> arguments = new ArrayList<>(
+                List.of("-proc:none", "-cp", System.getProperty("java.class.path"), "-d", directory.toString()));
+        for (Edit edit : edits) {
+            String source = Files.readString(sources.resolve(edit.type + ".java"));
+            assertThat(source.indexOf(edit.right))
+                    .as("%s.java must have \"%s\" once; adapt the mistake to the source", edit.type, edit.right)
+                    .isNotNegative()
+                    .isEqualTo(source.lastIndexOf(edit.right));
+            arguments.add(
+                    Files.writeString(directory.resolve(edit.type + ".java"), source.replace(edit.right, edit.wrong))
+                            .toString());
+        }
+        assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new)))
+                .as("the compiler's exit code")
+                .isZero();
+        return new ProtocolLoader(directory.toUri().toURL(), locationOf(Raft.class), locationOf(getClass()));
+    }
+
+    private static URL locationOf(Class<?> type) {
+        return type.getProtectionDomain().getCodeSource().getLocation();
+    }
+
+    /** Loads its own copies of the protocol and of its driver, and shares all other classes. */
+    private static final class ProtocolLoader extends URLClassLoader {
+        ProtocolLoader(URL... path) {
+            super(path, PlantedMistake.class.getClassLoader());
+        }
+
+        @Override
+        protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+            if (!name.startsWith("io.flotilla.raft.") && !name.startsWith("io.flotilla.chaos.")) {
+                return super.loadClass(name, resolve);
+            }
+            Class<?> loaded = findLoadedClass(name);
+            return loaded != null ? loaded : findClass(name);
+        }
+    }
+}
