@@ -21,7 +21,7 @@
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
-use_example benchmark "the benchmark" ondisk
+use_benchmark
 [ "${1:-}" != build ] || exit 0
 read -r -a extra <<< "${JOPTS:-}"
 ulimit -n "$(ulimit -Hn)" 2>/dev/null || true

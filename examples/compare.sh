@@ -13,7 +13,7 @@
 # dragonboat, etcd and the kv- rows, which run no optimizing JIT compiler.
 # The store- rows share one cluster in each run, with KEYS (400000) keys. Their SECONDS_MEASURED is 45. Without WARMUP,
 # their JVMs warm up until the compilers take under a tenth of the CPU time. JOPTS replaces the compiler's flags of both systems.
-# The orders- rows also share one cluster, and run examples/orders.sh --warm and peers/postgres.sh.
+# The orders- rows also share one cluster, and run examples/orders.sh --warm and peers/postgres.sh. Their SECONDS_MEASURED is 60.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 . "$here/common.sh"
@@ -175,13 +175,14 @@ run_store() {
 
 # run_orders SYSTEM ROW:PHASE:CONNECTIONS...: prints a line for each row, with the keys and units of the other rows.
 run_orders() {
-  local system=$1 each phase connections phases=() program=("$here/orders.sh" --warm)
+  local system=$1 length=${SECONDS_MEASURED:-60} each phase connections phases=()
+  local program=(env "JOPTS=${JOPTS-$few_cores} -Dseconds=$length" "$here/orders.sh" --warm)
   [ "$system" != postgres ] || program=("$module/peers/postgres.sh")
   for each in "${@:2}"; do
     IFS=: read -r _ phase connections <<<"$each"
     case $system:$phase in
-      postgres:rate) phases+=("rate:$connections:120") ;;
-      postgres:fixed) phases+=("fixed:$connections:30") ;;
+      postgres:rate) phases+=("rate:$connections:$length") ;;
+      postgres:fixed) phases+=("fixed:$connections:$((length / 4))") ;;
       *) phases+=("$phase") ;;
     esac
   done

@@ -6,23 +6,27 @@
 # With --benchmark, it measures the named workloads or all of them, and prints a line of JSON for each.
 # Data and logs are kept in examples/documents/target/run until the next run.
 set -euo pipefail
-main=demo.DocumentsDemo
+main=documents.demo.DocumentsDemo
 if [ "${1:-}" = --benchmark ]; then
-  main=benchmark.DocumentsBenchmark
+  main=benchmark.documents.DocumentsBenchmark
   shift
 elif [ "${1:-}" = --sharded ] && [ $# = 1 ]; then
-  main=demo.ShardedDemo
+  main=documents.demo.ShardedDemo
 elif [ "${1:-}" = --serve ] && [ $# = 2 ]; then
-  main=DocumentsServer
+  main=documents.DocumentsServer
 elif [ $# -gt 0 ]; then
   echo "usage: examples/documents.sh [--sharded | --serve FILE | --benchmark [join] [files] [puts] [groups] [backup] [shards] [resize] [space] [limit]]" >&2
   exit 2
 fi
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
-use_example documents "the document store"
-if [ "$main" = DocumentsServer ]; then
-  exec "$java" "${flags[@]}" -cp "$classpath" "io.flotilla.example.documents.$main" "$2"
+case $main in
+  benchmark.*) use_benchmark ;;
+  *) use_example documents "the document store" ;;
+esac
+if [ "$main" = documents.DocumentsServer ]; then
+  exec "$java" "${flags[@]}" -cp "$classpath" "io.flotilla.example.$main" "$2"
 fi
-rm -rf "$module/target/run"
-exec "$java" "${flags[@]}" -cp "$classpath" "io.flotilla.example.documents.$main" "$module/target/run" "$@"
+data=$root/examples/documents/target/run
+rm -rf "$data"
+exec "$java" "${flags[@]}" -cp "$classpath" "io.flotilla.example.$main" "$data" "$@"

@@ -12,16 +12,19 @@ if ! { [ $# = 0 ] || [ "$1" = --benchmark ] || [ "$1" = --warm ] || [ "$1" = --s
 fi
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
-use_example orders "the orders service"
 run() { exec "$java" "${flags[@]}" -cp "$classpath" "${@}"; }
-package=io.flotilla.example.orders
-[ "${1:-}" != --serve ] || run $package.OrdersApplication "${@:2}"
-rm -rf "$module/target/run"
+case ${1:-} in
+  --benchmark | --warm) use_benchmark ;;
+  *) use_example orders "the orders service" ;;
+esac
+[ "${1:-}" != --serve ] || run io.flotilla.example.orders.OrdersApplication "${@:2}"
+data=$root/examples/orders/target/run benchmarks=io.flotilla.example.benchmark.orders
+rm -rf "$data"
 if [ "${1:-}" = --warm ]; then
   read -r -a extra <<<"${JOPTS-$few_cores}"
   run -Xms1g -Xmx1g $(default_collector Parallel "${JOPTS:-}") -XX:+UseTransparentHugePages "${extra[@]}" \
-    $package.benchmark.WarmBenchmark "$module/target/run" "${@:2}"
+    $benchmarks.WarmBenchmark "$data" "${@:2}"
 fi
-[ $# = 0 ] || run $package.benchmark.OrdersBenchmark "$module/target/run" "${@:2}"
+[ $# = 0 ] || run $benchmarks.OrdersBenchmark "$data" "${@:2}"
 # The run is too short to repay the optimizing compiler.
-run -XX:TieredStopAtLevel=1 -Dorders.log.level=ERROR $package.demo.OrdersDemo "$module/target/run"
+run -XX:TieredStopAtLevel=1 -Dorders.log.level=ERROR io.flotilla.example.orders.demo.OrdersDemo "$data"

@@ -9,16 +9,14 @@ import java.util.StringJoiner;
 /** Renders the README's headline figures from the raw results. */
 final class ReadmeTable {
     private static final List<String> ROWS = List.of(
-            "orders-rate",
-            "orders-fixed",
-            "store-write-c512",
-            "store-half-c512",
-            "store-read-c512",
-            "kv-put-2k-c64",
             "write-48x16-w256",
             "write-48x1k-w64",
             "read-48-w1",
-            "write-1x128-w1024");
+            "write-1x128-w1024",
+            "kv-put-2k-c64",
+            "store-write-c512",
+            "orders-rate",
+            "orders-fixed");
 
     private ReadmeTable() {}
 

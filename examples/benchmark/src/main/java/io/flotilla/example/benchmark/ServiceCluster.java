@@ -7,6 +7,8 @@ import io.flotilla.ClusterClient;
 import io.flotilla.cli.Flotilla;
 import io.flotilla.example.benchmark.ServiceServer.Usage;
 import io.flotilla.example.infrastructure.ChildJvm;
+import io.flotilla.example.infrastructure.ChildProcess;
+import io.flotilla.example.infrastructure.Launcher;
 import io.flotilla.example.infrastructure.Ports;
 import io.flotilla.server.ClusterAdmin;
 import io.flotilla.server.ServerSettings;
@@ -18,9 +20,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 
 /** Three {@link ServiceServer} processes on loopback, each with a heap of 512 MB. Not thread safe. */
@@ -29,14 +28,12 @@ final class ServiceCluster implements AutoCloseable {
     private static final List<String> IDS = List.of("a", "b", "c");
 
     private final Path directory;
-    private final int groups;
-    private final Map<String, Process> running = new TreeMap<>();
+    private final Launcher<ChildProcess> launcher = new Launcher<>();
     private final ClusterClient client;
 
     /** Writes the settings and certificates into {@code directory}. */
     ServiceCluster(Path directory, int groups, boolean tls) throws IOException, InterruptedException {
         this.directory = directory;
-        this.groups = groups;
         List<Integer> ports = Ports.nonEphemeral(IDS.size());
         List<String> members = IDS.stream()
                 .map(id -> id + "=127.0.0.1:" + ports.get(IDS.indexOf(id)))
@@ -52,16 +49,17 @@ final class ServiceCluster implements AutoCloseable {
                         List.of("tls.ca = ca.pem", "tls.certificate = " + id + ".pem", "tls.key = " + id + ".key"));
             }
             Files.write(directory.resolve(id + ".conf"), lines);
+            ChildJvm server = ChildJvm.of(ServiceServer.class, "-Xmx512m", "-XX:+ExitOnOutOfMemoryError")
+                    .with(directory.resolve(id + ".conf"), groups);
+            // Linux shares the CPU between sessions, so thousands of clients' threads do not starve the server.
+            server.builder().inheritIO().command().add(0, "setsid");
+            launcher.add(new ChildProcess(id, server));
         }
         if (tls) {
             String servers = "--servers=a=127.0.0.1,b=127.0.0.1,c=127.0.0.1";
             run(Flotilla.class, "128m", "certs", directory, "--deployment=flotilla", servers, "--clients=web");
         }
         this.client = connect(settings());
-        // Ctrl-C does not reach another session.
-        Runtime.getRuntime()
-                .addShutdownHook(
-                        new Thread(() -> ProcessHandle.current().children().forEach(ProcessHandle::destroyForcibly)));
     }
 
     /** Opens a client of the cluster that has this server. */
@@ -98,14 +96,8 @@ final class ServiceCluster implements AutoCloseable {
 
     /** Starts the servers that do not run, and waits until the cluster is healthy. */
     void start() throws IOException, InterruptedException {
-        for (String id : IDS) {
-            if (!running.containsKey(id)) {
-                ChildJvm server = ChildJvm.of(ServiceServer.class, "-Xmx512m", "-XX:+ExitOnOutOfMemoryError")
-                        .with(directory.resolve(id + ".conf"), groups);
-                // Linux shares the CPU between sessions, so thousands of clients' threads do not starve the server.
-                server.builder().inheritIO().command().add(0, "setsid");
-                running.put(id, server.start());
-            }
+        for (ChildProcess server : launcher.all()) {
+            server.start();
         }
         long endNs = System.nanoTime() + 3 * TIMEOUT.toNanos();
         while (!ClusterAdmin.of(client).status(TIMEOUT).isHealthy()) {
@@ -119,13 +111,14 @@ final class ServiceCluster implements AutoCloseable {
 
     /** Sends SIGKILL and waits for the exit. */
     void kill(String id) {
-        ChildJvm.kill(Objects.requireNonNull(running.remove(id), id));
+        launcher.get(id).kill();
     }
 
     /** Asks each server that runs. */
     List<Usage> usage(boolean collect) {
-        return running.keySet().stream()
-                .map(id -> client.call(id, ServiceServer.USAGE, new byte[collect ? 1 : 0], TIMEOUT)
+        return launcher.all().stream()
+                .filter(ChildProcess::isAlive)
+                .map(server -> client.call(server.id(), ServiceServer.USAGE, new byte[collect ? 1 : 0], TIMEOUT)
                         .join())
                 .map(answer -> new Gson().fromJson(new String(answer, UTF_8), Usage.class))
                 .toList();
@@ -142,6 +135,6 @@ final class ServiceCluster implements AutoCloseable {
     @Override
     public void close() {
         client.close();
-        List.copyOf(running.keySet()).forEach(this::kill);
+        launcher.close();
     }
 }

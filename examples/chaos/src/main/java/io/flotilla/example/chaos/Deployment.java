@@ -2,12 +2,12 @@ package io.flotilla.example.chaos;
 
 import io.flotilla.example.infrastructure.Directories;
 import io.flotilla.example.infrastructure.Infrastructure;
+import io.flotilla.example.infrastructure.Launcher;
 import io.flotilla.example.infrastructure.Link;
 import io.flotilla.example.infrastructure.Ports;
 import io.flotilla.example.kv.demo.NodeProcess;
 import io.flotilla.statemachine.testkit.SmallDisk;
 import java.io.IOException;
-import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -28,7 +28,7 @@ public final class Deployment implements Cluster {
     private static final long READY_SECONDS = 90;
 
     private final Path directory;
-    private final List<NodeProcess> nodes = new ArrayList<>();
+    private final Launcher<NodeProcess> nodes = new Launcher<>();
     /** Indexed by source node, then target node; null on the diagonal. */
     private final Link[][] links;
 
@@ -79,10 +79,10 @@ public final class Deployment implements Cluster {
             throw e;
         }
         if (infrastructure.flushMs > 0) {
-            nodes.forEach(node -> node.launchedBy(SlowDiskNode.class, Integer.toString(infrastructure.flushMs)));
+            nodes.all().forEach(node -> node.launchedBy(SlowDiskNode.class, Integer.toString(infrastructure.flushMs)));
         }
         if (coordination) {
-            nodes.forEach(node -> node.with("--key.tags"));
+            nodes.all().forEach(node -> node.with("--key.tags"));
         }
     }
 
@@ -104,7 +104,7 @@ public final class Deployment implements Cluster {
             if (thrift) {
                 int port = ports.get(2 * size + i * size + i); // a node needs no proxy to itself
                 thriftAddresses.add("127.0.0.1:" + port);
-                nodes.get(i).with("--thrift.port=" + port);
+                node(i).with("--thrift.port=" + port);
             }
         }
     }
@@ -134,7 +134,7 @@ public final class Deployment implements Cluster {
     }
 
     public List<String> httpAddresses() {
-        return nodes.stream().map(node -> "127.0.0.1:" + node.httpPort()).toList();
+        return nodes.all().stream().map(node -> "127.0.0.1:" + node.httpPort()).toList();
     }
 
     /** The Thrift address of each node; empty if they serve none. */
@@ -145,7 +145,7 @@ public final class Deployment implements Cluster {
     /** Starts every node and waits until every group can be read on each. */
     @Override
     public void start() throws IOException {
-        for (NodeProcess node : nodes) {
+        for (NodeProcess node : nodes.all()) {
             start(node);
         }
         awaitReady();
@@ -158,12 +158,12 @@ public final class Deployment implements Cluster {
 
     /** Returns the number of nodes. */
     public int size() {
-        return nodes.size();
+        return links.length;
     }
 
     /** Returns a node by its zero-based index. */
     public NodeProcess node(int index) {
-        return nodes.get(index);
+        return nodes.get(name(index));
     }
 
     /** Returns the link from one node to a different one. */
@@ -200,12 +200,12 @@ public final class Deployment implements Cluster {
 
     /** Returns the path, on the same file system, to which a node's data is moved during a wipe. */
     public Path savedDataDir(int index) {
-        return nodes.get(index).dataDir().resolveSibling(name(index) + "-aside");
+        return node(index).dataDir().resolveSibling(name(index) + "-aside");
     }
 
     /** Returns the path, on the same file system, that keeps the data of a wiped node as evidence. */
     public Path wipedDataDir(int index) {
-        return nodes.get(index).dataDir().resolveSibling(name(index) + "-wiped");
+        return node(index).dataDir().resolveSibling(name(index) + "-wiped");
     }
 
     /** Starts a node, unless the deployment is closed. */
@@ -215,25 +215,9 @@ public final class Deployment implements Cluster {
         }
     }
 
-    /**
-     * Sends a signal to a running node.
-     *
-     * @param signal such as {@code STOP}
-     */
-    public void signal(int index, String signal) throws IOException {
-        Process kill = new ProcessBuilder(
-                        "kill", "-" + signal, Long.toString(nodes.get(index).pid()))
-                .redirectErrorStream(true)
-                .start();
-        String output = new String(kill.getInputStream().readAllBytes(), Charset.defaultCharset());
-        if (kill.onExit().join().exitValue() != 0) {
-            throw new IOException("kill -" + signal + " of node " + name(index) + ": " + output.strip());
-        }
-    }
-
     @Override
     public void awaitReady() throws IOException {
-        for (NodeProcess node : nodes) {
+        for (NodeProcess node : nodes.all()) {
             node.awaitReady(READY_SECONDS);
         }
     }
@@ -264,8 +248,7 @@ public final class Deployment implements Cluster {
             return;
         }
         closed = true;
-        nodes.forEach(NodeProcess::kill); // SIGKILL ends a stopped process too
-        nodes.forEach(NodeProcess::end);
+        nodes.close(); // SIGKILL ends a stopped process too
         for (Link[] row : links) {
             for (Link link : row) {
                 if (link != null) {

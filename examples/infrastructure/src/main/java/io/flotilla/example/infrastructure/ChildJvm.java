@@ -1,5 +1,6 @@
 package io.flotilla.example.infrastructure;
 
+import java.io.File;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.lang.management.ManagementFactory;
@@ -72,6 +73,12 @@ public final class ChildJvm {
             Files.createDirectories(temporary);
         }
         return builder.start();
+    }
+
+    /** Where the errors go, for messages. */
+    String logName() {
+        File file = (builder.redirectErrorStream() ? builder.redirectOutput() : builder.redirectError()).file();
+        return file == null ? "the standard error" : file.toString();
     }
 
     /** Sends SIGKILL, unless the process has exited, and waits for the exit. */

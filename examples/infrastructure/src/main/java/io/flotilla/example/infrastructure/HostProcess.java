@@ -17,11 +17,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** A host that runs a {@link LineServer} in a child process. Thread safe. */
-public final class HostProcess {
+public final class HostProcess extends ChildProcess {
     private static final long TIMEOUT_SECONDS = 60;
 
-    private final String hostId;
-    private final Process process;
     private final PrintWriter requests;
     private final AtomicLong lastId = new AtomicLong();
     private final Map<String, CompletableFuture<String>> pending = new ConcurrentHashMap<>();
@@ -29,12 +27,13 @@ public final class HostProcess {
 
     /** Starts the process with this JVM's class path and access flags. */
     HostProcess(Class<?> mainClass, String hostId, Path directory) throws IOException {
-        this.hostId = hostId;
-        this.process = ChildJvm.of(mainClass, "-Xmx256m")
-                .with(hostId, directory.resolve(hostId))
-                .logErrorsTo(directory.resolve(hostId + ".log"))
-                .start();
-        this.requests = new PrintWriter(process.outputWriter(UTF_8), true);
+        super(
+                hostId,
+                ChildJvm.of(mainClass, "-Xmx256m")
+                        .with(hostId, directory.resolve(hostId))
+                        .logErrorsTo(directory.resolve(hostId + ".log")));
+        start();
+        this.requests = new PrintWriter(process().outputWriter(UTF_8), true);
         new Thread(this::readAnswers, "answers-" + hostId).start();
     }
 
@@ -54,34 +53,29 @@ public final class HostProcess {
         try {
             return answer.orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
         } catch (CompletionException e) {
-            throw new CompletionException(
-                    List.of(words) + " failed on " + hostId + ": " + e.getMessage(), e.getCause());
+            throw new CompletionException(List.of(words) + " failed on " + id() + ": " + e.getMessage(), e.getCause());
         } finally {
             pending.remove(id);
         }
     }
 
-    /** Sends SIGKILL and waits for the exit. */
-    public void kill() {
-        ChildJvm.kill(process);
-    }
-
     /** Lets the host shut down cleanly, and waits for the exit. */
+    @Override
     public void stop() throws InterruptedException {
         requests.close();
-        if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS) || process.exitValue() != 0) {
+        if (!process().waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS) || process().exitValue() != 0) {
             kill();
-            throw new IllegalStateException(hostId + " did not shut down cleanly; see its log");
+            throw new IllegalStateException(id() + " did not shut down cleanly; see its log");
         }
     }
 
     private void readAnswers() {
-        try (BufferedReader answers = process.inputReader(UTF_8)) {
+        try (BufferedReader answers = process().inputReader(UTF_8)) {
             for (String line = answers.readLine(); line != null; line = answers.readLine()) {
                 String[] parts = line.split(" ", 3);
                 CompletableFuture<String> answer = pending.get(parts[0]);
                 if (answer == null || parts.length < 3) {
-                    System.err.println(hostId + ": " + line);
+                    System.err.println(id() + ": " + line);
                 } else if (parts[1].equals("ok")) {
                     answer.complete(parts[2]);
                 } else {

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -24,7 +23,7 @@ public final class Hosts implements AutoCloseable {
 
     private final Class<?> mainClass;
     private final Path directory;
-    private final List<HostProcess> started = new ArrayList<>();
+    private final Launcher<HostProcess> launcher = new Launcher<>();
     private final Map<String, String> addresses = new TreeMap<>();
     private final Map<String, HostProcess> serving = new ConcurrentSkipListMap<>();
 
@@ -37,9 +36,7 @@ public final class Hosts implements AutoCloseable {
     public void start(List<String> ids) throws IOException {
         Map<String, HostProcess> all = new TreeMap<>(serving);
         for (String id : ids) {
-            var process = new HostProcess(mainClass, id, directory);
-            started.add(process);
-            all.put(id, process);
+            all.put(id, launcher.add(new HostProcess(mainClass, id, directory)));
         }
         all.forEach((id, process) -> addresses.put(id, process.call("address")));
         String peers = addresses.entrySet().stream()
@@ -85,6 +82,6 @@ public final class Hosts implements AutoCloseable {
 
     @Override
     public void close() {
-        started.forEach(HostProcess::kill);
+        launcher.close();
     }
 }

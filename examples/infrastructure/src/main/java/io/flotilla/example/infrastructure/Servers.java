@@ -7,10 +7,7 @@ import io.flotilla.transport.NettyTransportConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Collectors;
 
 /** The processes of an example's servers, on loopback. Not thread safe. */
@@ -23,7 +20,7 @@ public final class Servers implements AutoCloseable {
     private final Path directory;
     private final int replicas;
     private final List<Integer> ports = Ports.nonEphemeral(ALL.size());
-    private final Map<String, Process> running = new HashMap<>();
+    private final Launcher<ChildProcess> launcher = new Launcher<>();
 
     private List<String> jvmFlags = List.of("-Xmx256m");
 
@@ -66,25 +63,23 @@ public final class Servers implements AutoCloseable {
                         "listen = " + address(id),
                         "initial.members = " + initial,
                         "replicas = " + replicas));
-        running.put(
-                id,
-                ChildJvm.of(main, jvmFlags.toArray(String[]::new))
-                        .with(settings)
-                        .logTo(directory.resolve(id + ".log"))
-                        .start());
+        ChildJvm jvm = ChildJvm.of(main, jvmFlags.toArray(String[]::new))
+                .with(settings)
+                .logTo(directory.resolve(id + ".log"));
+        launcher.add(new ChildProcess(id, jvm)).start();
     }
 
     public long pid(String id) {
-        return Objects.requireNonNull(running.get(id), id).pid();
+        return launcher.get(id).pid();
     }
 
     /** Sends SIGKILL and waits for the exit. */
     public void kill(String id) {
-        ChildJvm.kill(Objects.requireNonNull(running.remove(id), id));
+        launcher.get(id).kill();
     }
 
     @Override
     public void close() {
-        List.copyOf(running.keySet()).forEach(this::kill);
+        launcher.close();
     }
 }

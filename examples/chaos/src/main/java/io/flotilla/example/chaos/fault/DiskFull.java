@@ -39,7 +39,6 @@ final class DiskFull implements Fault<Deployment> {
         NodeProcess node = deployment.node(deployment.size() - 1);
         deployment.disk().free();
         node.kill();
-        node.awaitExit();
         deployment.start(node);
     }
 }

@@ -28,7 +28,7 @@ final class Kill implements Fault<Deployment> {
                 victims.add(deployment.node(i));
             }
         }
-        victims.forEach(NodeProcess::kill);
+        victims.forEach(NodeProcess::sendKill);
         return "SIGKILL to " + (all ? "every node" : victims.get(0).id());
     }
 

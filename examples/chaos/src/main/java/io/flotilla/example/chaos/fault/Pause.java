@@ -16,12 +16,12 @@ final class Pause implements Fault<Deployment> {
     @Override
     public String inject(Deployment deployment, Random random) throws IOException {
         victim = random.nextInt(deployment.size());
-        deployment.signal(victim, "STOP");
+        deployment.node(victim).signal("STOP");
         return "SIGSTOP to " + deployment.node(victim).id();
     }
 
     @Override
     public void heal(Deployment deployment) throws IOException {
-        deployment.signal(victim, "CONT");
+        deployment.node(victim).signal("CONT");
     }
 }

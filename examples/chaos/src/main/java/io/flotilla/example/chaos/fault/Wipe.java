@@ -39,7 +39,6 @@ final class Wipe implements Fault<Deployment> {
         victim = random.nextInt(deployment.size());
         NodeProcess node = deployment.node(victim);
         node.kill();
-        node.awaitExit(); // releases its directory lock
         Files.move(node.dataDir(), deployment.savedDataDir(victim), StandardCopyOption.ATOMIC_MOVE);
         deployment.start(node);
         return "restart of " + node.id() + " with wiped data, which must be refused";
@@ -55,7 +54,6 @@ final class Wipe implements Fault<Deployment> {
             refused = true;
         } finally {
             node.kill();
-            node.awaitExit();
             if (refused) {
                 Directories.removeOrWarn(node.dataDir());
             } else {

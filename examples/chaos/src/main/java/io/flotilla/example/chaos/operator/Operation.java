@@ -33,7 +33,7 @@ enum Operation {
         @Override
         void run(Deployment deployment, NodeProcess first) throws IOException {
             for (int i = 0; i < deployment.size(); i++) {
-                deployment.signal(i, "TERM");
+                deployment.node(i).signal("TERM");
                 deployment.node(i).awaitExit();
                 deployment.start(deployment.node(i));
                 deployment.node(i).awaitReady(READY_SECONDS);
@@ -76,7 +76,6 @@ enum Operation {
 
     private static void replaceDisk(Deployment deployment, NodeProcess node) throws IOException {
         node.kill();
-        node.awaitExit();
         Directories.removeOrWarn(node.dataDir());
         deployment.start(node);
         node.awaitReady(READY_SECONDS);

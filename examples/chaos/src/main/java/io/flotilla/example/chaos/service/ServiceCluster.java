@@ -5,6 +5,7 @@ import io.flotilla.example.chaos.Client;
 import io.flotilla.example.chaos.Cluster;
 import io.flotilla.example.chaos.Recorder;
 import io.flotilla.example.infrastructure.Directories;
+import io.flotilla.example.infrastructure.Launcher;
 import io.flotilla.example.infrastructure.Ports;
 import io.flotilla.transport.NettyTransport;
 import io.flotilla.transport.NettyTransportConfig;
@@ -15,7 +16,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.stream.Collectors;
@@ -32,13 +32,13 @@ public final class ServiceCluster implements Cluster {
     private final ReadWriteLock calls = new ReentrantReadWriteLock(true);
     private final List<ServerProcess> initial;
     /** The servers that have been created and not removed. */
-    private final List<ServerProcess> members = new CopyOnWriteArrayList<>();
+    private final Launcher<ServerProcess> members = new Launcher<>();
     /** The clusters for restores, which are closed with this one. */
     private final List<ServiceCluster> others = new ArrayList<>();
 
     private final HealthWatch health = new HealthWatch(
             key -> store().serves(key),
-            () -> members.stream()
+            () -> members.all().stream()
                     .flatMap(each -> each.scrapeProblems().stream())
                     .toList(),
             System::nanoTime);
@@ -57,7 +57,7 @@ public final class ServiceCluster implements Cluster {
         for (int i = 0; i < size; i++) {
             members.add(new ServerProcess("s" + ++created, ports.get(i), ports.get(size + i), directory));
         }
-        this.initial = List.copyOf(members);
+        this.initial = members.all();
     }
 
     @Override
@@ -79,7 +79,7 @@ public final class ServiceCluster implements Cluster {
         try {
             Tool.repeat(() -> tool.run("status", "--wait", Tool.TIMEOUT));
         } finally {
-            for (ServerProcess server : members) {
+            for (ServerProcess server : members.all()) {
                 server.requireNoExit(); // explains a failed wait better than the status does
             }
         }
@@ -119,7 +119,7 @@ public final class ServiceCluster implements Cluster {
         others.forEach(other -> other.close(keep));
         health.close();
         tool.killProcesses();
-        members.forEach(ServerProcess::end);
+        members.close();
         if (client != null) {
             client.close();
         }
@@ -146,7 +146,7 @@ public final class ServiceCluster implements Cluster {
     }
 
     List<ServerProcess> members() {
-        return List.copyOf(members);
+        return members.all();
     }
 
     DocumentStore store() {
@@ -187,8 +187,7 @@ public final class ServiceCluster implements Cluster {
 
     /** Forgets a server that has been removed. */
     void forget(ServerProcess server) {
-        server.end();
-        members.remove(server);
+        members.remove(server.id());
     }
 
     /** Writes a server's settings. Its seeds are the servers that have joined, as the initial members may be gone. */
@@ -200,13 +199,14 @@ public final class ServiceCluster implements Cluster {
                 "listen = " + server.address(),
                 "initial.members = " + entries(initial),
                 "bootstrap = manual",
+                "check.interval = 5s", // a false difference would fail each wait for a healthy status
                 "monitor.listen = " + server.monitorAddress(),
                 "tls.ca = pki/ca.pem",
                 "tls.certificate = pki/" + server.id() + ".pem",
                 "tls.key = pki/" + server.id() + ".key",
                 "clients.writers = " + WRITER,
                 "clients.admins = " + ADMIN));
-        List<ServerProcess> seeds = members.stream()
+        List<ServerProcess> seeds = members.all().stream()
                 .filter(each -> !initial.contains(each) && !each.equals(server))
                 .toList();
         if (!seeds.isEmpty()) {
@@ -245,7 +245,7 @@ public final class ServiceCluster implements Cluster {
     }
 
     private List<String> addresses() {
-        return members.stream().map(ServerProcess::address).toList();
+        return members.all().stream().map(ServerProcess::address).toList();
     }
 
     private Path pki(String file) {

@@ -1,6 +1,7 @@
 package io.flotilla.example.kv.demo;
 
 import io.flotilla.example.infrastructure.Directories;
+import io.flotilla.example.infrastructure.Launcher;
 import io.flotilla.example.infrastructure.Ports;
 import io.flotilla.example.kv.api.Json;
 import java.io.IOException;
@@ -19,7 +20,7 @@ final class Cluster {
     private static final Pattern LEADER = Pattern.compile("\"LeaderId\":(\\d+)");
 
     private final Path directory;
-    private final List<NodeProcess> nodes = new ArrayList<>();
+    private final Launcher<NodeProcess> launcher = new Launcher<>();
 
     /** Empty if Thrift is disabled. */
     private final List<Integer> thriftPorts;
@@ -34,11 +35,11 @@ final class Cluster {
             members.add("n" + (i + 1) + "=127.0.0.1:" + ports.get(i));
         }
         for (int i = 0; i < NODES; i++) {
-            nodes.add(new NodeProcess(
+            launcher.add(new NodeProcess(
                     "n" + (i + 1), ports.get(NODES + i), ports.get(i), directory, String.join(",", members), groups));
         }
         for (int i = 0; i < thriftPorts.size(); i++) {
-            nodes.get(i).with("--thrift.port=" + thriftPorts.get(i));
+            nodes().get(i).with("--thrift.port=" + thriftPorts.get(i));
         }
     }
 
@@ -48,13 +49,18 @@ final class Cluster {
     }
 
     List<NodeProcess> nodes() {
-        return nodes;
+        return launcher.all();
+    }
+
+    /** Makes {@link #remove} end a further node. */
+    NodeProcess add(NodeProcess node) {
+        return launcher.add(node);
     }
 
     /** The node that leads most groups, as the first node sees it. */
     NodeProcess nodeWithMostLeaders() throws IOException {
         int[] led = new int[NODES + 1];
-        try (NodeClient client = new NodeClient(nodes.get(0).httpPort())) {
+        try (NodeClient client = new NodeClient(nodes().get(0).httpPort())) {
             Matcher leaders = LEADER.matcher(client.get("/raft/info", true).text());
             while (leaders.find()) {
                 int leader = Integer.parseInt(leaders.group(1));
@@ -70,13 +76,12 @@ final class Cluster {
         if (led[best] == 0) {
             throw new IOException("no node leads any group");
         }
-        return nodes.get(best - 1);
+        return nodes().get(best - 1);
     }
 
     /** Stops every node and removes the directory. */
     void remove() {
-        nodes.forEach(NodeProcess::kill);
-        nodes.forEach(NodeProcess::end);
+        launcher.close();
         Directories.removeOrWarn(directory);
     }
 
@@ -84,7 +89,7 @@ final class Cluster {
     Path writeNodesJson() throws IOException {
         List<Map<String, Object>> all = new ArrayList<>();
         for (int i = 0; i < NODES; i++) {
-            NodeProcess node = nodes.get(i);
+            NodeProcess node = nodes().get(i);
             Map<String, Object> one = new LinkedHashMap<>();
             one.put("id", node.id());
             one.put("pid", node.pid());

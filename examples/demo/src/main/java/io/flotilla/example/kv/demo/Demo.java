@@ -98,7 +98,7 @@ public final class Demo {
         awaitAcked(load, records.count() / 3, begin);
         NodeProcess victim = cluster.nodeWithMostLeaders();
         print("Killing node " + victim.id() + " (process " + victim.pid() + "), which leads groups, with SIGKILL.");
-        victim.kill();
+        victim.sendKill();
         load.onKill();
         awaitAcked(load, records.count() / 3 * 2, begin);
         print("Restarting node " + victim.id() + " while writes continue.");

@@ -34,8 +34,6 @@ public final class Grow {
 
     private final Path directory;
     private final Cluster cluster;
-    /** Every process that was started. */
-    private final List<NodeProcess> all = new ArrayList<>();
 
     private final Map<String, Long> figures = new LinkedHashMap<>();
 
@@ -43,7 +41,6 @@ public final class Grow {
         Files.createDirectories(parent);
         this.directory = Files.createTempDirectory(parent, "run-");
         this.cluster = new Cluster(directory, GROUPS, false);
-        all.addAll(cluster.nodes());
     }
 
     /** @param arguments the parent of this run's directory */
@@ -51,7 +48,7 @@ public final class Grow {
         int code = 1;
         try {
             Grow run = new Grow(Path.of(arguments[0]).toAbsolutePath());
-            Runtime.getRuntime().addShutdownHook(new Thread(run::cleanUp, "clean-up"));
+            Runtime.getRuntime().addShutdownHook(new Thread(run.cluster::remove, "clean-up"));
             code = run.runScenario() ? 0 : 1;
         } catch (IOException e) {
             System.err.println("the run failed: " + e.getMessage());
@@ -59,16 +56,8 @@ public final class Grow {
         System.exit(code);
     }
 
-    private synchronized void cleanUp() {
-        all.forEach(NodeProcess::kill);
-        all.forEach(NodeProcess::end);
-        Directories.removeOrWarn(directory);
-    }
-
-    private synchronized NodeProcess joining(String id, int httpPort, int raftPort, NodeProcess member) {
-        NodeProcess node = NodeProcess.joining(id, httpPort, raftPort, directory, member.httpPort());
-        all.add(node);
-        return node;
+    private NodeProcess joining(String id, int httpPort, int raftPort, NodeProcess member) {
+        return cluster.add(NodeProcess.joining(id, httpPort, raftPort, directory, member.httpPort()));
     }
 
     private boolean runScenario() throws IOException {
@@ -82,7 +71,7 @@ public final class Grow {
         List<Integer> ports = Ports.free(2);
         NodeProcess fourth =
                 joining("n4", ports.get(0), ports.get(1), cluster.nodes().get(0));
-        Load load = new Load(new GeneratedRecords(MAX_RECORDS, SEED), List.copyOf(all), GROUPS, CLIENTS);
+        Load load = new Load(new GeneratedRecords(MAX_RECORDS, SEED), cluster.nodes(), GROUPS, CLIENTS);
         load.start();
         awaitWrites(load);
 

@@ -1,6 +1,7 @@
 package io.flotilla.example.kv.demo;
 
 import io.flotilla.example.infrastructure.ChildJvm;
+import io.flotilla.example.infrastructure.ChildProcess;
 import io.flotilla.example.kv.KvNode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -8,23 +9,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import org.jspecify.annotations.Nullable;
 
-/**
- * A node in its own JVM, which can be killed and restarted with the same arguments. Any thread may call it, one at a
- * time.
- */
-public final class NodeProcess {
-    private static final long STOP_SECONDS = 15;
+/** A key-value node in its own JVM. Its output is appended to {@code node.log} in its data directory. */
+public final class NodeProcess extends ChildProcess {
     private static final long POLL_NS = 50_000_000;
 
-    private final String id;
     private final int httpPort;
     private final int raftPort;
     private final Path dataDir;
-    private final ChildJvm jvm;
-    private volatile @Nullable Process process;
-    private boolean ended;
 
     /**
      * Describes an initial member, without starting it.
@@ -38,14 +30,15 @@ public final class NodeProcess {
     }
 
     private NodeProcess(String id, int httpPort, int raftPort, Path directory) {
-        this.id = id;
+        super(
+                id,
+                ChildJvm.of(KvNode.class, "-Xmx512m")
+                        .with("--host.id=" + id, "--data.dir=" + directory.resolve(id), "--http.port=" + httpPort)
+                        .temporaryDirectory(directory.resolve("tmp"))
+                        .logTo(directory.resolve(id).resolve("node.log")));
         this.httpPort = httpPort;
         this.raftPort = raftPort;
         this.dataDir = directory.resolve(id);
-        this.jvm = ChildJvm.of(KvNode.class, "-Xmx512m")
-                .with("--host.id=" + id, "--data.dir=" + dataDir, "--http.port=" + httpPort)
-                .temporaryDirectory(directory.resolve("tmp"))
-                .logTo(dataDir.resolve("node.log"));
     }
 
     /**
@@ -85,10 +78,6 @@ public final class NodeProcess {
         return with("--host.address=0.0.0.0:" + raftPort, "--host.listen=127.0.0.1:" + raftPort);
     }
 
-    public String id() {
-        return id;
-    }
-
     public int httpPort() {
         return httpPort;
     }
@@ -103,58 +92,12 @@ public final class NodeProcess {
 
     /** Returns the command line that starts this node. */
     public List<String> command() {
-        return jvm.builder().command();
+        return jvm().builder().command();
     }
 
-    /** Returns the process id; -1 if it was never started. */
-    public long pid() {
-        Process running = process;
-        return running == null ? -1 : running.pid();
-    }
-
-    public boolean isAlive() {
-        Process running = process;
-        return running != null && running.isAlive();
-    }
-
-    /**
-     * Starts the process. Its output is appended to {@code node.log} in its data directory.
-     *
-     * @throws IOException if it cannot be started, or after {@link #end}
-     */
-    public synchronized void start() throws IOException {
-        if (ended) {
-            throw new IOException("node " + id + " cannot be started after shutdown");
-        }
+    @Override
+    protected void beforeLaunch() throws IOException {
         Files.createDirectories(dataDir);
-        process = jvm.start();
-    }
-
-    /** Sends SIGKILL. */
-    public void kill() {
-        Process running = process;
-        if (running != null) {
-            running.destroyForcibly();
-        }
-    }
-
-    /** Kills the process and waits for its exit. Later calls of {@link #start} fail, in any thread. */
-    public synchronized void end() {
-        ended = true;
-        kill();
-        awaitExit();
-    }
-
-    /** Waits for a killed process to exit. */
-    public void awaitExit() {
-        Process running = process;
-        try {
-            if (running != null && !running.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {
-                System.err.println("process " + running.pid() + " of node " + id + " did not exit");
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
     }
 
     /**
@@ -167,7 +110,7 @@ public final class NodeProcess {
         String last = "nothing";
         while (System.nanoTime() - deadline < 0) {
             if (!isAlive()) {
-                throw new IOException("node " + id + " exited unexpectedly; see " + dataDir.resolve("node.log"));
+                throw new IOException("node " + id() + " exited unexpectedly; see " + dataDir.resolve("node.log"));
             }
             try (NodeClient client = new NodeClient(httpPort)) {
                 NodeClient.Reply reply = client.get("/readyz", true);
@@ -180,6 +123,6 @@ public final class NodeProcess {
             }
             LockSupport.parkNanos(POLL_NS);
         }
-        throw new IOException("node " + id + " is not ready after " + timeoutSeconds + " s: " + last);
+        throw new IOException("node " + id() + " is not ready after " + timeoutSeconds + " s: " + last);
     }
 }

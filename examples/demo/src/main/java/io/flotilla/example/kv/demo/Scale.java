@@ -2,6 +2,7 @@ package io.flotilla.example.kv.demo;
 
 import com.google.gson.Gson;
 import io.flotilla.example.infrastructure.Directories;
+import io.flotilla.example.infrastructure.Launcher;
 import io.flotilla.example.infrastructure.Ports;
 import io.flotilla.example.kv.api.ClusterStatus;
 import io.flotilla.example.kv.api.Json;
@@ -33,7 +34,8 @@ public final class Scale {
     private static final Duration STEADY = Duration.ofSeconds(6);
 
     private final Path directory;
-    private final List<NodeProcess> nodes = new ArrayList<>();
+    private final Launcher<NodeProcess> launcher = new Launcher<>();
+    private final List<NodeProcess> nodes;
     private final NodeClient admin;
     private final Load load;
     private final List<Map<String, Object>> stages = new ArrayList<>();
@@ -44,9 +46,10 @@ public final class Scale {
         List<String> seeds =
                 ports.subList(0, 3).stream().map(port -> "127.0.0.1:" + port).toList();
         for (int i = 0; i < 6; i++) {
-            nodes.add(NodeProcess.seeded("n" + (i + 1), ports.get(i), ports.get(6 + i), directory, seeds)
+            launcher.add(NodeProcess.seeded("n" + (i + 1), ports.get(i), ports.get(6 + i), directory, seeds)
                     .with("--groups=" + GROUPS, "--replicas=" + REPLICAS));
         }
+        nodes = launcher.all();
         admin = new NodeClient(ports.get(0));
         load = new Load(new GeneratedRecords(10_000_000, SEED), nodes.subList(0, 3), GROUPS, CLIENTS)
                 .withRateLimit(WRITES_PER_SECOND);
@@ -57,10 +60,9 @@ public final class Scale {
         boolean good = false;
         try {
             Scale run = new Scale(Path.of(arguments[0]).toAbsolutePath());
-            Runtime.getRuntime().addShutdownHook(new Thread(() -> run.nodes.forEach(NodeProcess::end)));
             System.out.println("Data and logs are in " + run.directory + ", and are kept if the run fails.");
             good = run.runScenario();
-            run.nodes.forEach(NodeProcess::end);
+            run.launcher.close();
             if (good) {
                 Directories.removeOrWarn(run.directory);
             }

@@ -95,7 +95,6 @@ class SmallHeapTest {
 
     private void stopLastNode() {
         nodes.get(2).kill();
-        nodes.get(2).awaitExit();
     }
 
     @Test

@@ -101,7 +101,6 @@ class ThriftClusterTest {
                     .ignoreExceptionsInstanceOf(KeyValueException.class)
                     .until(() -> first.store.put(bytes("clé-1"), bytes("two are enough")) > 0);
             nodes.get(1).kill();
-            nodes.get(1).awaitExit();
             KeyValueException alone = catchThrowableOfType(
                     KeyValueException.class, () -> first.store.put(bytes("clé-1"), bytes("one is not")));
             assertThat(alone.getOutcome()).isIn(Outcome.UNKNOWN, Outcome.NOT_APPLIED);

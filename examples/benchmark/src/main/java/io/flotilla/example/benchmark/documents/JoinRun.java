@@ -1,4 +1,4 @@
-package io.flotilla.example.documents.benchmark;
+package io.flotilla.example.benchmark.documents;
 
 import io.flotilla.example.infrastructure.HostProcess;
 import io.flotilla.example.infrastructure.Hosts;

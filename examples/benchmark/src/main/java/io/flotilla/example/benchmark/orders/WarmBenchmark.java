@@ -1,7 +1,7 @@
-package io.flotilla.example.orders.benchmark;
+package io.flotilla.example.benchmark.orders;
 
-import static io.flotilla.example.orders.benchmark.Load.TIMEOUT;
-import static io.flotilla.example.orders.benchmark.Load.within;
+import static io.flotilla.example.benchmark.orders.Load.TIMEOUT;
+import static io.flotilla.example.benchmark.orders.Load.within;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.example.infrastructure.CpuTimes;

@@ -1,4 +1,4 @@
-package io.flotilla.example.documents.benchmark;
+package io.flotilla.example.benchmark.documents;
 
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.rocksdb.RocksDbStateMachine;

@@ -1,4 +1,4 @@
-package io.flotilla.example.documents.benchmark;
+package io.flotilla.example.benchmark.documents;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

@@ -1,4 +1,4 @@
-package io.flotilla.example.orders.benchmark;
+package io.flotilla.example.benchmark.orders;
 
 import io.flotilla.Codec;
 import io.flotilla.GroupCodec;

@@ -1,4 +1,4 @@
-package io.flotilla.example.documents.benchmark;
+package io.flotilla.example.benchmark.documents;
 
 import io.flotilla.ClusterClient;
 import io.flotilla.cli.Flotilla;

@@ -1,4 +1,4 @@
-package io.flotilla.example.orders.benchmark;
+package io.flotilla.example.benchmark.orders;
 
 import io.flotilla.ClientAccess;
 import io.flotilla.NodeHost;

@@ -1,11 +1,11 @@
-package io.flotilla.example.orders.benchmark;
+package io.flotilla.example.benchmark.orders;
 
-import static io.flotilla.example.orders.benchmark.Load.PAIRS;
-import static io.flotilla.example.orders.benchmark.Load.RETENTION;
-import static io.flotilla.example.orders.benchmark.Load.SECONDS;
-import static io.flotilla.example.orders.benchmark.Load.TIMEOUT;
-import static io.flotilla.example.orders.benchmark.Load.describe;
-import static io.flotilla.example.orders.benchmark.Load.within;
+import static io.flotilla.example.benchmark.orders.Load.PAIRS;
+import static io.flotilla.example.benchmark.orders.Load.RETENTION;
+import static io.flotilla.example.benchmark.orders.Load.SECONDS;
+import static io.flotilla.example.benchmark.orders.Load.TIMEOUT;
+import static io.flotilla.example.benchmark.orders.Load.describe;
+import static io.flotilla.example.benchmark.orders.Load.within;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.example.infrastructure.Servers;

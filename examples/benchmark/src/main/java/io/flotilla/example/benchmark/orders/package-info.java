@@ -1,5 +1,5 @@
 /** Measures what timers, events, messages, index terms and request ids cost. */
 @NullMarked
-package io.flotilla.example.orders.benchmark;
+package io.flotilla.example.benchmark.orders;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,4 @@
-package io.flotilla.example.documents.benchmark;
+package io.flotilla.example.benchmark.documents;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
