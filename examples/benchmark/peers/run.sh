@@ -28,7 +28,7 @@ build_with_go() {
 
 # Builds the Java drivers, and sets $jvm to their command without a main class.
 use_drivers() {
-  use_example benchmark/peers "the drivers of SOFAJRaft, RheaKV, Ratis and Aeron" benchmark ondisk
+  use_example benchmark/peers "the drivers of SOFAJRaft, RheaKV, Ratis and Aeron" benchmark ondisk orders documents
   read -r -a extra <<< "${JOPTS:-}"
   jvm=("$java" "-Xms${HEAP:-6g}" "-Xmx${HEAP:-6g}" $(default_collector Parallel "${JOPTS:-}")
     -XX:+AlwaysPreTouch -XX:+UseTransparentHugePages
