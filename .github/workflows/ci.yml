@@ -22,4 +22,5 @@ jobs:
           distribution: temurin
           java-version: 17
           cache: maven
-      - run: .ci/run
+      # Tests mount disks and create network namespaces, which needs root.
+      - run: sudo --preserve-env env "PATH=$PATH" .ci/run --no-skips
