@@ -241,6 +241,15 @@ public interface Groups {
     }
 
     /**
+     * As {@link #enableShardMessages}, for {@link io.flotilla.model.GroupFeatures#SHARD_FORMAT_4}.
+     *
+     * @since 0.10
+     */
+    default CompletableFuture<@Nullable Void> enableShardFormat4(long groupId, Duration timeout) {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
      * Makes a group require a version of the application, provided that the {@linkplain
      * io.flotilla.config.NodeHostConfig.Builder#applicationVersion build} of every full member can apply it. Completes
      * when that is committed. Every command that is proposed afterwards has at least this {@linkplain

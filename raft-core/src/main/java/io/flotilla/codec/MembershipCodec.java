@@ -106,8 +106,10 @@ public final class MembershipCodec {
                     throw new BadFrameException(
                             "version must be " + VERSION + " to " + FEATURES_VERSION + ", found " + version);
             };
-            if (membership.features().supports(GroupFeatures.SHARD_MESSAGES) && reader.readByte() != 0) {
-                throw new BadFrameException("the last byte must be 0");
+            for (int i = guardBytes(membership.features()); i > 0; i--) {
+                if (reader.readByte() != 0) {
+                    throw new BadFrameException("the last byte must be 0");
+                }
             }
             reader.requireEnd();
             if (membership.isPlain() != (version == VERSION)
@@ -175,9 +177,14 @@ public final class MembershipCodec {
                 body.appendByte(member.witness() ? 1 : 0);
             }
         });
-        if (features.supports(GroupFeatures.SHARD_MESSAGES)) {
-            body.appendByte(0); // earlier releases ignore an unknown bit, but refuse a further byte
+        for (int i = guardBytes(features); i > 0; i--) {
+            body.appendByte(0);
         }
+    }
+
+    /** Earlier releases ignore an unknown bit, but refuse a further byte. So each of these bits adds the byte 0. */
+    private static int guardBytes(GroupFeatures features) {
+        return Long.bitCount(features.supported() & (GroupFeatures.SHARD_MESSAGES | GroupFeatures.SHARD_FORMAT_4));
     }
 
     private static Membership readPlain(PayloadReader reader) throws BadFrameException {

@@ -332,6 +332,11 @@ public final class HostGroups implements Groups {
     }
 
     @Override
+    public CompletableFuture<@Nullable Void> enableShardFormat4(long groupId, Duration timeout) {
+        return calls.useFeature(groupId, GroupFeatures.SHARD_FORMAT_4, 0, timeout);
+    }
+
+    @Override
     public CompletableFuture<@Nullable Void> requireVersion(long groupId, int version, Duration timeout) {
         return version < 1
                 ? CompletableFuture.failedFuture(new FlotillaException.InvalidRequest(

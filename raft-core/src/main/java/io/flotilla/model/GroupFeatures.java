@@ -43,6 +43,13 @@ public record GroupFeatures(
      */
     public static final long SHARD_MESSAGES = 1L << 26;
 
+    /**
+     * Feature bit: the state format 4 of the shards. It works as {@link #SHARD_MESSAGES} does.
+     *
+     * @since 0.10
+     */
+    public static final long SHARD_FORMAT_4 = 1L << 27;
+
     /** The longest lease. An election can be delayed by this long. */
     public static final int MAX_LEASE_MS = 60_000;
     /** The state of a group that has used no optional feature. */
@@ -84,7 +91,8 @@ public record GroupFeatures(
                 | REGISTRY
                 | APPLICATION_VERSIONS
                 | LARGE_COMMANDS
-                | SHARD_MESSAGES;
+                | SHARD_MESSAGES
+                | SHARD_FORMAT_4;
     }
 
     /** Returns whether every member is recorded to support all of {@code bits}. */

@@ -24,7 +24,8 @@ final class FeatureChange {
             | GroupFeatures.REGISTRY
             | GroupFeatures.APPLICATION_VERSIONS
             | GroupFeatures.LARGE_COMMANDS
-            | GroupFeatures.SHARD_MESSAGES;
+            | GroupFeatures.SHARD_MESSAGES
+            | GroupFeatures.SHARD_FORMAT_4;
 
     private FeatureChange() {}
 
@@ -172,6 +173,8 @@ final class FeatureChange {
             return "large commands";
         } else if (feature == GroupFeatures.SHARD_MESSAGES) {
             return "messages between keys";
+        } else if (feature == GroupFeatures.SHARD_FORMAT_4) {
+            return "format 4 of the shards";
         }
         return feature == GroupFeatures.WITNESSES ? "witnesses" : "destroying groups";
     }

@@ -8,6 +8,7 @@ import io.flotilla.shards.format.Failures;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.Receiver;
 import io.flotilla.shards.format.Settlement;
+import io.flotilla.shards.format.ShardState;
 import io.flotilla.shards.host.PayloadChecks;
 import io.flotilla.shards.machine.MemoryStore;
 import io.flotilla.shards.machine.ShardMachine;
@@ -96,6 +97,7 @@ public final class InMemoryShards {
         InMemoryShards memory = new InMemoryShards(machine);
         memory.apply(new Step.Enable(1).encode());
         memory.apply(new Step.Upgrade(0, 1, 1).encode());
+        memory.apply(new Step.RaiseFormat(ShardState.NEWEST_FORMAT).encode());
         memory.apply(new Step.Fence(1).encode());
         memory.apply(
                 new Step.Resolve(1, 0, Ranges.EMPTY, Ranges.EMPTY.with(0, Ranges.END, Ranges.IN), 1, false).encode());

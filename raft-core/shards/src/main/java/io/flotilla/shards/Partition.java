@@ -114,8 +114,12 @@ public interface Partition extends PartitionReader, WriteView {
     boolean unindex(String term);
 
     /**
-     * Deletes all rows, timers and index terms. Request ids, and events and messages that are pending, stay. The cost
-     * grows with the partition's size.
+     * Deletes all rows, timers and index terms. Request ids, and events and messages that are pending, stay.
+     *
+     * <p>One call may delete about 200,000 small rows; the limit is 32 MiB, where a row counts as its key and 128 bytes,
+     * and a timer or a term three times as much. Beyond that it deletes nothing, and throws {@link
+     * IllegalArgumentException}. A timer that does not handle this is undone, and runs again after a minute. Use {@link
+     * #clearSome} for a key that can grow so large.
      *
      * @since 0.9
      */
@@ -123,6 +127,18 @@ public interface Partition extends PartitionReader, WriteView {
         deleteRange(new byte[0], null, Integer.MAX_VALUE);
         timers().forEach(this::cancelTimer);
         terms().forEach(this::unindex);
+    }
+
+    /**
+     * Deletes some of what {@link #clear} deletes, with about 1 MiB of heap: the timers, then the terms, then the rows
+     * in their order. To continue, set a timer afterwards. Other calls to this key can run between two steps.
+     *
+     * @return true if nothing is left
+     * @since 0.10
+     */
+    default boolean clearSome() {
+        clear();
+        return true;
     }
 
     /**
@@ -134,7 +150,7 @@ public interface Partition extends PartitionReader, WriteView {
 
     /**
      * Sends a command to a key, which may be this one. It applies exactly once, after this call's changes, and after
-     * all earlier messages from this key to that one. Its result is dropped. If it can never be applied, it returns to
+     * all earlier messages from this key to that one. Its result is dropped. If it is rejected or invalid, it returns to
      * {@link PartitionMachine#onUndeliverable}. Until all servers run release 0.9, a command or timer that sends one is
      * undone, and waits. If a member of its group runs release 0.8, the replica is quarantined instead, so send only
      * from a new application version.

@@ -45,6 +45,9 @@ public interface PartitionMachine {
      * <p>Return only for exceptions that every replica throws alike, or the replicas diverge. For the same reason, a
      * fix that lets such a command succeed needs a new application version.
      *
+     * <p>For a message, the result is dropped, and the message returns to its sender's {@link #onUndeliverable}. It does
+     * not return if this call writes, emits or sends anything, because that may be a refund.
+     *
      * @throws Exception to quarantine the replica until its next start, as the default does
      * @since 0.8
      */
@@ -93,8 +96,9 @@ public interface PartitionMachine {
     }
 
     /**
-     * Handles a message of this partition that its receiver will never apply, because it cannot be decoded or breaks a
-     * limit of {@link Partition}. It is called once for the message. An exception stops the group.
+     * Handles a message of this partition that its receiver will never apply, because it was {@linkplain #onFailure
+     * rejected}, cannot be decoded or breaks a limit of {@link Partition}. It is called once for the message. An
+     * exception stops the group.
      *
      * @return true if the message is handled. Otherwise this call's changes are undone, and the partition keeps the
      *     message for {@code flotilla events}, as with the default

@@ -26,6 +26,7 @@ public interface PartitionReader extends ReadView {
     /**
      * Returns the names of the pending timers, in the order of their bytes.
      *
+     * @throws IllegalArgumentException if there are more than {@link Partition#clear} can delete
      * @since 0.9
      */
     default List<String> timers() {
@@ -35,6 +36,7 @@ public interface PartitionReader extends ReadView {
     /**
      * Returns the index terms, in the order of their bytes.
      *
+     * @throws IllegalArgumentException if there are more than {@link Partition#clear} can delete
      * @since 0.9
      */
     default List<String> terms() {

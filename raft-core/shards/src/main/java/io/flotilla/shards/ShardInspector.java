@@ -10,9 +10,9 @@ import io.flotilla.shards.format.BacklogQuery;
 import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.Failures;
 import io.flotilla.shards.format.ItemPage;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.ShardLimits;
-import io.flotilla.shards.format.Wire;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -92,7 +92,8 @@ public final class ShardInspector {
         return Failures.checked(() -> {
             ShardLimits.requireWithin("the length of a routing key", key.length, ShardLimits.MAX_KEY_BYTES);
             ShardLimits.requireWithin("the limit of a page", limit, ShardLimits.MAX_PAGE_KEYS);
-            byte[] query = new Wire.Writer(Envelope.KEY)
+            byte[] query = Opcode.KEY
+                    .writer()
                     .key(key)
                     .bytes(from == null ? NOTHING : from)
                     .number(limit)
@@ -153,7 +154,8 @@ public final class ShardInspector {
      */
     public CompletableFuture<Boolean> skip(Found found, Duration timeout) {
         byte[] cursor = found.item.cursor();
-        byte[] command = new Wire.Writer(Envelope.SKIP)
+        byte[] command = Opcode.SKIP
+                .writer()
                 .key(Arrays.copyOf(cursor, cursor.length - 1))
                 .bytes(found.item.name())
                 .toBytes();

@@ -24,6 +24,7 @@ import io.flotilla.shards.host.PayloadChecks;
 import io.flotilla.shards.host.ShardAccess;
 import io.flotilla.shards.host.ShardHealth;
 import io.flotilla.shards.host.ShardTasks;
+import io.flotilla.shards.machine.LargeKeys;
 import io.flotilla.shards.machine.LeaderClock;
 import io.flotilla.shards.machine.LeaderTask;
 import io.flotilla.shards.machine.MapMachine;
@@ -278,6 +279,28 @@ public final class ShardService implements AutoCloseable {
         return Failures.checked(() -> holds().end(DeliveryHolds.Token.parse(token), timeout));
     }
 
+    /**
+     * Stops calling the sink and the handler of undeliverable events on this host, until {@link #resumeEvents}. The
+     * events of the groups that this host leads stay stored meanwhile, and health warns of them. Call it before the
+     * server starts if the sink needs parts of the application that start later, and before those parts stop.
+     *
+     * @return completes once the calls in flight have ended or timed out, or at the next {@link #resumeEvents}. Do not
+     *     wait for it in the sink
+     * @since 0.10
+     */
+    public CompletableFuture<@Nullable Void> pauseEvents() {
+        return sink.pause();
+    }
+
+    /**
+     * Ends {@link #pauseEvents}, however often that was called. Idempotent.
+     *
+     * @since 0.10
+     */
+    public void resumeEvents() {
+        sink.resume();
+    }
+
     /** Stops the background work. Close the host afterwards. */
     @Override
     public void close() {
@@ -385,7 +408,8 @@ public final class ShardService implements AutoCloseable {
                 new MessageRelay(group, new MessageRelay.Context(this::receivers, checker, scheduler)),
                 new TimerBacklog(group, scheduler, () -> calls(limits.step())),
                 new LeaderClock(group, scheduler, this::host, limits.step()),
-                new RefusedIds(group, scheduler, this::host, limits.step()));
+                new RefusedIds(group, scheduler, this::host, limits.step()),
+                new LargeKeys(group, scheduler, this::host, limits));
         return new ShardMachine.Context(
                 group,
                 features,
@@ -395,7 +419,9 @@ public final class ShardService implements AutoCloseable {
                 query -> readable(group, query),
                 1,
                 scheduler::nowMs,
-                () -> host().maxMessageBytes());
+                // A replica serves only once the host is attached, and also after this service is closed.
+                () -> Objects.requireNonNull(host).maxMessageBytes(),
+                limits.heapBytesPerCall());
     }
 
     private Predicate<byte[]> readable(long group, FindQuery query) {

@@ -16,6 +16,7 @@ import io.flotilla.shards.client.Sender;
 import io.flotilla.shards.client.ShardAdmin;
 import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.Names;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.ShardIds;
@@ -220,10 +221,8 @@ public final class Shards {
                     if (!RowKeys.hasHash(start)) {
                         throw new FlotillaException.InvalidRequest("from must be null, or the next of a page");
                     }
-                    byte[] query = new Wire.Writer(Envelope.LIST)
-                            .bytes(start)
-                            .number(limit)
-                            .toBytes();
+                    byte[] query =
+                            Opcode.LIST.writer().bytes(start).number(limit).toBytes();
                     return router.send(RowKeys.hashOf(start), query, false, Poll.millisOf(timeout));
                 })
                 .thenApply(answer -> {

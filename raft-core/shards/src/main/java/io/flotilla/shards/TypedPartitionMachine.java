@@ -31,7 +31,10 @@ public abstract class TypedPartitionMachine<C, Q, R> implements PartitionMachine
     /** Answers a query. A search leaves out the keys whose answer is null. */
     protected abstract @Nullable R query(Q query, PartitionReader partition) throws Exception;
 
-    /** Returns the result of a command that threw; see {@link #onFailure}. The default rethrows. */
+    /**
+     * Returns the result of a command that threw, or returns a message to its sender; see {@link #onFailure}. The
+     * default rethrows.
+     */
     protected R reject(C command, Exception failure, Partition partition) throws Exception {
         throw failure;
     }

@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.NoSuchElementException;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code $pay amount to...} sends the amount along the keys, as {@code $credit amount number to...}. Each pair of
  *       keys numbers its credits.
  *   <li>{@code $limit amount to} and {@code $garbled amount to} send what the receiver must refuse.
+ *   <li>{@code $reject amount to} sends what the receiver rejects. For {@code $refund amount to}, the rejection also
+ *       sends the amount back, as {@code $back amount}. So it does for both below format 4.
+ *   <li>{@code $grow batch rows}, {@code $clear 0} and {@code $shrink 0} change the size of a key.
  * </ul>
  */
 final class Accounts implements PartitionMachine {
@@ -34,11 +38,16 @@ final class Accounts implements PartitionMachine {
     /** The messages that must return, minus those that have. */
     static final String OPEN_RETURNS = "open returns";
 
+    private static final String SHRINK = "shrink";
+
     /** Sees each credit and each refund, on every replica. */
     interface Observer {
         void onCredit(String from, String to, long number, long expected);
 
         void onRefund();
+
+        /** Returns whether the library returns the message that is being rejected, unless the rejection writes. */
+        boolean onRejection(boolean refunds);
     }
 
     private final PartitionMachine other;
@@ -77,6 +86,14 @@ final class Accounts implements PartitionMachine {
         String from = account.senderText();
         if (from == null && words.get(0).equals("$pay")) {
             pay(account, amount, words.subList(2, words.size()));
+        } else if (words.get(0).equals("$grow")) {
+            for (int row = 0; row < Integer.parseInt(words.get(2)); row++) {
+                account.put(bytes("%0120d".formatted(amount * 1_000 + row)), bytes("0"));
+            }
+        } else if (words.get(0).equals("$clear")) {
+            account.clear();
+        } else if (words.get(0).equals("$shrink")) {
+            onTimer(SHRINK, account);
         } else if (from == null) {
             add(account, BALANCE, -amount);
             add(account, OPEN_RETURNS, 1);
@@ -86,7 +103,12 @@ final class Accounts implements PartitionMachine {
             add(account, BALANCE, amount);
             pay(account, amount, words.subList(3, words.size()));
             account.put(bytes(DATE), bytes(Long.toString(account.now().toEpochMilli()))); // it may undo the credit
-
+        } else if (words.get(0).equals("$back")) {
+            add(account, BALANCE, amount);
+            add(account, OPEN_RETURNS, -1);
+        } else if (words.get(0).equals("$reject") || words.get(0).equals("$refund")) {
+            add(account, BALANCE, amount); // it must be undone
+            throw new NoSuchElementException("the account is closed");
         } else {
             add(account, BALANCE, amount); // it must be undone
             account.setTimer("", Duration.ZERO);
@@ -112,12 +134,24 @@ final class Accounts implements PartitionMachine {
 
     @Override
     public Result onFailure(PartitionCommand command, Exception failure, Partition partition) throws Exception {
-        return other.onFailure(command, failure, partition);
+        String from = partition.senderText();
+        if (!partition.keyText().startsWith("$") || from == null || !(failure instanceof NoSuchElementException)) {
+            return other.onFailure(command, failure, partition);
+        }
+        boolean refunds = new String(command.payload(), UTF_8).startsWith("$refund");
+        if (!observer.onRejection(refunds) || refunds) {
+            send(partition, from, "$back " + amountOf(command.payload()));
+        }
+        return Result.NONE;
     }
 
     @Override
     public void onTimer(String name, Partition partition) throws Exception {
-        other.onTimer(name, partition);
+        if (!partition.keyText().startsWith("$")) {
+            other.onTimer(name, partition);
+        } else if (!partition.clearSome()) {
+            partition.setTimer(SHRINK, Duration.ZERO);
+        }
     }
 
     @Override

@@ -43,6 +43,7 @@ final class Bank implements Accounts.Observer {
     static final String WARNS = "status warns after a repair";
 
     private static final int ACCOUNTS = 10;
+    private static final List<String> REFUSED = List.of("$limit ", "$garbled ", "$reject ", "$refund ");
 
     private final ShardStage cluster;
     private final SplittableRandom random;
@@ -71,9 +72,9 @@ final class Bank implements Accounts.Observer {
         String from = anyAccount();
         String to = anyAccount();
         for (int left = 1 + random.nextInt(3); left > 0; left--) {
-            int choice = random.nextInt(12);
-            String command = (choice == 0 ? "$limit " : choice == 1 ? "$garbled " : "$pay ")
-                    + (1 + random.nextInt(1_000_000)) + " " + to + (choice == 2 ? " " + anyAccount() : "");
+            int choice = random.nextInt(14);
+            String command = (choice < REFUSED.size() ? REFUSED.get(choice) : "$pay ") + (1 + random.nextInt(1_000_000))
+                    + " " + to + (choice == REFUSED.size() ? " " + anyAccount() : "");
             var unused = shards.propose(bytes(from), bytes(command), ShardRun.SHORT);
         }
     }
@@ -94,6 +95,15 @@ final class Bank implements Accounts.Observer {
     @Override
     public void onRefund() {
         count.accept("returned message");
+    }
+
+    @Override
+    public boolean onRejection(boolean refunds) {
+        count.accept(
+                !cluster.receiverHasFormat4
+                        ? "rejection below format 4"
+                        : refunds ? "refunding rejection" : "rejected message");
+        return cluster.receiverHasFormat4;
     }
 
     void check() {

@@ -3,6 +3,7 @@ package io.flotilla.shards;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.shards.format.Envelope;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Wire;
 import java.util.HashSet;
 import java.util.Random;
@@ -19,8 +20,8 @@ class EnvelopeTest {
             byte[] key = bytes(length);
             byte[] payload = bytes(random.nextInt(100));
             Wire.Reader in = new Wire.Reader(Envelope.user(key, payload));
-            assertThat(in.unsignedByte()).isEqualTo(Envelope.USER);
-            assertThat(Envelope.readHeader(Envelope.USER, in).key()).isEqualTo(key);
+            assertThat(in.unsignedByte()).isEqualTo(Opcode.USER.code());
+            assertThat(Envelope.readHeader(Opcode.USER, in).key()).isEqualTo(key);
             assertThat(in.rest()).isEqualTo(payload);
         }
     }

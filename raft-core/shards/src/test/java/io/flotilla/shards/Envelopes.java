@@ -6,6 +6,7 @@ import io.flotilla.ClientAccess;
 import io.flotilla.FlotillaException;
 import io.flotilla.rocksdb.RocksDbStateMachine;
 import io.flotilla.shards.format.Envelope;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.host.ShardAccess;
 import io.flotilla.shards.machine.LeaderTask;
 import io.flotilla.shards.machine.MapMachine;
@@ -31,8 +32,8 @@ final class Envelopes {
 
     private static boolean check(long group, RocksDbStateMachine machine, byte[] bytes) throws Exception {
         if (isAdmitted(group, bytes)) {
-            assertThat(bytes[0]).as("a writer sends only users' commands").isIn((byte) Envelope.USER, (byte)
-                    Envelope.EXTENDED);
+            assertThat(bytes[0]).as("a writer sends only users' commands").isIn((byte) Opcode.USER.code(), (byte)
+                    Opcode.EXTENDED.code());
         }
         MemoryStore store = new MemoryStore();
         byte[] before = MemoryStore.encode(store);

@@ -11,13 +11,14 @@ import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.shards.Scripts.Script;
+import io.flotilla.shards.client.ShardCalls;
 import io.flotilla.shards.client.StatusReader;
 import io.flotilla.shards.format.Delivery;
-import io.flotilla.shards.format.Envelope;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.Settlement;
-import io.flotilla.shards.format.Wire;
 import io.flotilla.shards.machine.Step;
+import io.flotilla.shards.partition.HiddenTotals;
 import io.flotilla.shards.repair.Adoption;
 import java.time.Duration;
 import java.util.Arrays;
@@ -110,7 +111,7 @@ class MessageFaultsTest extends ScriptedCluster {
         keys.forEach(key -> run(key, "put " + "x".repeat(500)));
         String last = keys.get(keys.size() - 1);
         cluster.around = (group, command, store, update) -> {
-            if (group == FIRST + 1 && command.copyBytes()[0] == Step.Give.KIND) {
+            if (group == FIRST + 1 && command.copyBytes()[0] == Opcode.GIVE.code()) {
                 cluster.stage.partition(List.of("h4"), List.of("h1", "h2", "h3"));
             }
             return update.call();
@@ -174,8 +175,10 @@ class MessageFaultsTest extends ScriptedCluster {
                 Settlement.encode(List.of()),
                 new Step.Hold(1, Step.Hold.Action.BEGIN, 0).encode(),
                 new Step.Upgrade(0, 1, 1).encode(),
-                new byte[] {Envelope.RENEW},
-                new Wire.Writer(Envelope.FIRE).number(1).toBytes())) {
+                new Step.RaiseFormat(4).encode(),
+                new Step.MarkSize(1, true).encode(),
+                Opcode.RENEW.toBytes(),
+                Opcode.FIRE.writer().number(1).toBytes())) {
             assertThatThrownBy(() -> cluster.await(ops.propose(FIRST, command, TIMEOUT)))
                     .hasCauseInstanceOf(FlotillaException.PermissionDenied.class);
         }
@@ -251,6 +254,83 @@ class MessageFaultsTest extends ScriptedCluster {
                         .features()
                         .supports(GroupFeatures.SHARD_MESSAGES))
                 .isTrue();
+    }
+
+    @Test
+    void rejectedMessagesReturnOnlyOnceEveryServerSupportsFormat4() {
+        cluster.machines = Scripts.Rejecting::new;
+        cluster.stateFormat = 3;
+        cluster.bootstrap();
+        cluster.stateFormat = Adoption.STATE_FORMAT;
+        for (String id : List.of("h1", "h2", "h3")) {
+            restart(id);
+            cluster.stage.runFor(5_000);
+        }
+        resize(3);
+        run("a", "send b throw");
+        cluster.stage.runFor(40_000);
+        assertThat(read("a")).as("as in release 0.9").isEmpty();
+        assertThat(HOSTS.stream().flatMap(id -> cluster.service(id).health.warnings().stream()))
+                .contains("rejected messages do not return yet, because server h4 runs an earlier release than 0.10;"
+                        + " upgrade it");
+
+        restart("h4");
+        cluster.stage.runFor(10_000);
+        cluster.crash("h3");
+        resize(4);
+        Workload.KEYS.forEach(key -> run("a", "send " + key + " throw"));
+        cluster.stage.runFor(40_000);
+        assertThat(read("a").split(";", 0)).hasSameSizeAs(Workload.KEYS);
+        assertThat(cluster.up().stream().flatMap(id -> cluster.service(id).health.warnings().stream()))
+                .isEmpty();
+        assertThat(status().groups())
+                .allMatch(group -> cluster.await(host("h1").groups().membership(group.id(), TIMEOUT))
+                        .membership()
+                        .features()
+                        .supports(GroupFeatures.SHARD_FORMAT_4));
+    }
+
+    @Test
+    void rejectionThatWritesIsCounted() {
+        cluster.machines = Scripts.Forgiving::new;
+        cluster.bootstrap();
+        run("a", "send b throw;send b throw;send b put_1");
+        cluster.stage.runFor(5_000);
+
+        ShardCalls calls = new ShardCalls(host("h1"), TIMEOUT);
+        assertThat(status().groups().stream()
+                        .map(group -> cluster.await(calls.query(group.id(), Opcode.TOTALS.toBytes())))
+                        .mapToLong(totals -> HiddenTotals.decode(totals).handledRejections)
+                        .sum())
+                .isEqualTo(2);
+        assertThat(backlog()).isEmpty();
+    }
+
+    @Test
+    void pausedEventsWaitWithAWarningAndArriveAfterTheResumption() {
+        cluster.bootstrap();
+        HOSTS.forEach(id -> cluster.await(cluster.service(id).pauseEvents()));
+        run("a", "emit 1;emit 2");
+        cluster.stage.runFor(30_000);
+        assertThat(events).isEmpty();
+        assertThat(HOSTS.stream().flatMap(id -> cluster.service(id).health.warnings().stream()))
+                .singleElement()
+                .asString()
+                .contains("paused");
+
+        HOSTS.forEach(id -> cluster.service(id).resumeEvents());
+        cluster.stage.runFor(200);
+        assertThat(payloads()).containsExactly("1", "2");
+    }
+
+    @Test
+    void searchIsAnsweredByAReplicaWhoseServiceHasClosed() {
+        cluster.bootstrap();
+        run("a", "put 1;index t");
+        var client = TypedShards.of(Shards.of(cluster.client("web"), cluster.scheduler), Scripts.CODEC);
+        HOSTS.forEach(id -> cluster.service(id).close());
+
+        assertThat(cluster.await(client.search("t").run("?")).matches()).hasSize(1);
     }
 
     @Test

@@ -12,6 +12,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The rules of messages and of events' positions, in one group. */
 class MessagesTest {
@@ -29,7 +31,7 @@ class MessagesTest {
     }
 
     @Test
-    void timerSendsAndAnUndoneCommandDoesNot() {
+    void timerCanSendAMessageButAnUndoneCommandSendsNone() {
         memory = InMemoryShards.of(new Scripts.Forgiving());
         run("a", "send b put_lost;throw");
         run("a", "timer send_b_sender 5");
@@ -48,6 +50,37 @@ class MessagesTest {
         run("a", "send b put_1,throw;send b put_2");
         memory.deliverMessages();
         assertThat(read("b")).isEqualTo("b=2");
+    }
+
+    @Test
+    void rejectedMessageReturnsOnceAndHoldsUpNoLaterMessage() {
+        memory = InMemoryShards.of(new Scripts.Rejecting());
+        run("a", "send b put_1,throw;send b put_2");
+        memory.deliverMessages();
+
+        assertThat(read("a")).isEqualTo("a=the receiver has rejected it, because of java.lang.ArithmeticException;");
+        assertThat(read("b")).isEqualTo("b=2");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"put x", "emit x", "send c put_x", "timer x 5", "index x"})
+    void messageDoesNotReturnIfItsRejectionChangesOrSendsSomething(String reaction) {
+        memory = InMemoryShards.of(new Scripts() {
+            @Override
+            protected String reject(Script command, Exception failure, Partition partition) {
+                return apply(new Script(reaction), partition);
+            }
+
+            @Override
+            public boolean onUndeliverable(ReturnedMessage message, Partition partition) {
+                apply(new Script("put returned"), partition);
+                return true;
+            }
+        });
+        run("a", "send b throw");
+        memory.deliverMessages();
+
+        assertThat(read("a")).isEqualTo("a=");
     }
 
     @Test

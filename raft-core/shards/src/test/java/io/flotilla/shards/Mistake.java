@@ -7,6 +7,7 @@ import io.flotilla.client.ManagedSessions;
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.rocksdb.WriteView;
 import io.flotilla.shards.format.Envelope;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.SearchAnswer;
@@ -132,7 +133,7 @@ enum Mistake {
         }
         ShardState before = ShardState.decode(store.get(RowKeys.state()));
         int kind = command.copyBytes()[0];
-        List<ReadView.Entry> kept = this == DROP_LEAVES_A_ROW && kind == Step.Drop.KIND
+        List<ReadView.Entry> kept = this == DROP_LEAVES_A_ROW && kind == Opcode.DROP.code()
                 ? store.scan(RowKeys.start(before.purged), RowKeys.start(before.given), Integer.MAX_VALUE).stream()
                         .filter(row -> !HiddenKeys.isHidden(row.key()))
                         .limit(1)
@@ -140,16 +141,16 @@ enum Mistake {
                 : List.of();
         Result right = update.call();
         kept.forEach(row -> store.put(row.key(), row.value()));
-        if (kind == Step.Take.KIND) {
+        if (kind == Opcode.TAKE.code()) {
             spoilTaken(command, store, before.taken, ShardState.decode(store.get(RowKeys.state())).taken);
         }
-        if ((this == GIVE_KEEPS_OWNERSHIP && kind == Step.Give.KIND)
-                || (this == RESOLVE_KEEPS_OWNERSHIP && kind == Step.Resolve.KIND)) {
+        if ((this == GIVE_KEEPS_OWNERSHIP && kind == Opcode.GIVE.code())
+                || (this == RESOLVE_KEEPS_OWNERSHIP && kind == Opcode.RESOLVE.code())) {
             ShardState after = ShardState.decode(store.get(RowKeys.state()));
             after.owned = after.owned.with(before.owned.of(Ranges.IN), Ranges.IN);
             store.put(RowKeys.state(), after.encode());
         }
-        return this == REJECTS_APPLIED && kind == Envelope.USER && command.index() % 10 == 0
+        return this == REJECTS_APPLIED && kind == Opcode.USER.code() && command.index() % 10 == 0
                 ? Result.of(Envelope.error("planted"))
                 : afterUpdate(command, store, right);
     }
@@ -162,12 +163,12 @@ enum Mistake {
         int kind = command.copyBytes()[0];
         List<ShardState.Hold> holds = ShardState.decode(store.get(RowKeys.state())).holds;
         ShardState.Clock before = ShardState.decode(store.get(RowKeys.state())).clock;
-        boolean ignoresHold = this == HOLD_IS_IGNORED && kind == Envelope.SETTLE;
+        boolean ignoresHold = this == HOLD_IS_IGNORED && kind == Opcode.SETTLE.code();
         if (ignoresHold) {
             change(store, state -> state.holds = List.of());
         }
         Result right = update.call();
-        if (this == CLOCK_OUTLIVES_ITS_TERM && kind == Step.SetClock.KIND && before.number() > 0) {
+        if (this == CLOCK_OUTLIVES_ITS_TERM && kind == Opcode.SET_CLOCK.code() && before.number() > 0) {
             change(
                     store,
                     state -> state.clock =
@@ -176,13 +177,13 @@ enum Mistake {
         HiddenRows hidden = new HiddenRows(store, command);
         if (ignoresHold) {
             change(store, state -> state.holds = holds);
-        } else if (this == RESOLVE_HIDES_REPAIR && kind == Step.Resolve.KIND) {
+        } else if (this == RESOLVE_HIDES_REPAIR && kind == Opcode.RESOLVE.code()) {
             change(store, state -> state.inDoubt = false);
-        } else if (this == ENABLE_ALSO_UPGRADES && kind == Step.Enable.KIND) {
+        } else if (this == ENABLE_ALSO_UPGRADES && kind == Opcode.ENABLE.code()) {
             change(store, state -> new Step.Upgrade(state.move, 1, 1).apply(state, command, store, hidden));
-        } else if (this == RELEASE_IS_NOT_FENCED && kind == Envelope.DELIVER) {
+        } else if (this == RELEASE_IS_NOT_FENCED && kind == Opcode.DELIVER.code()) {
             store.delete(HiddenKeys.releaseSlot((int) (HiddenTotals.read(store).fence % Inbox.SLOTS)));
-        } else if (kind == Envelope.DELIVER && (this == RECEIVER_FORGETS_IDS || this == RECEIPT_FORGETS_REFUSAL)) {
+        } else if (kind == Opcode.DELIVER.code() && (this == RECEIVER_FORGETS_IDS || this == RECEIPT_FORGETS_REFUSAL)) {
             ShardState state = ShardState.decode(store.get(RowKeys.state()));
             for (ReadView.Entry row : store.scan(RowKeys.start(0), RowKeys.start(Ranges.END), Integer.MAX_VALUE)) {
                 if (HiddenKeys.isHidden(row.key())
@@ -218,15 +219,15 @@ enum Mistake {
         }
         Wire.Reader in = new Wire.Reader((byte[]) query);
         int kind = in.unsignedByte();
-        if (kind == Envelope.USER && Envelope.isRefusal(answer)) {
-            byte[] key = Envelope.readHeader(kind, in).key();
+        if (kind == Opcode.USER.code() && Envelope.isRefusal(answer)) {
+            byte[] key = Envelope.readHeader(Opcode.USER, in).key();
             long hash = RowKeys.hash(key);
             boolean owns = ShardState.decode(store.get(RowKeys.state())).owned.at(hash) == Ranges.IN;
             if (this == (owns ? READS_IGNORE_REPAIR : READS_IGNORE_OWNERSHIP)) {
                 return Envelope.answer(
                         new Lists().lookup(in.rest(), new PartitionView(store, RowKeys.prefix(hash, key))));
             }
-        } else if (kind == Envelope.SEARCH && Envelope.isAnswer(answer)) {
+        } else if (kind == Opcode.SEARCH.code() && Envelope.isAnswer(answer)) {
             SearchAnswer found = SearchAnswer.decode(Objects.requireNonNull(Envelope.open(answer)));
             return Envelope.answer(new SearchAnswer(
                             this == SEARCH_CLAIMS_ALL_HASHES
@@ -238,7 +239,7 @@ enum Mistake {
                                     .toList(),
                             found.reached())
                     .encode());
-        } else if (kind == Envelope.LIST && !Envelope.isRefusal(answer)) {
+        } else if (kind == Opcode.LIST.code() && !Envelope.isRefusal(answer)) {
             Wire.Reader page = new Wire.Reader(Objects.requireNonNull(Envelope.open(answer)));
             byte[] cursor =
                     new Wire.Writer(page.unsignedByte()).bytes(page.bytes()).toBytes();
@@ -291,8 +292,8 @@ enum Mistake {
     private Result afterUpdate(Command command, WriteView store, Result right) {
         Wire.Reader in = new Wire.Reader(command.copyBytes());
         int kind = in.unsignedByte();
-        if (this == WRITES_AFTER_GIVE && kind == Envelope.USER && Envelope.isRefusal(right.data())) {
-            byte[] key = Envelope.readHeader(kind, in).key();
+        if (this == WRITES_AFTER_GIVE && kind == Opcode.USER.code() && Envelope.isRefusal(right.data())) {
+            byte[] key = Envelope.readHeader(Opcode.USER, in).key();
             long hash = RowKeys.hash(key);
             if (ShardState.decode(store.get(RowKeys.state())).held().at(hash) == Ranges.IN) {
                 var partition = new PartitionView.Writable(store, RowKeys.prefix(hash, key));
@@ -301,7 +302,7 @@ enum Mistake {
                         .value());
             }
         } else if (this == TAKE_IGNORES_CURSOR
-                && kind == Step.Take.KIND
+                && kind == Opcode.TAKE.code()
                 && Step.decode(kind, in) instanceof Step.Take take
                 && take.last()
                 && take.offset() == 0
@@ -323,7 +324,7 @@ enum Mistake {
         if (this != KEEPS_FIRST_MAP) {
             return caller;
         }
-        var first = caller.query(Shards.MAP_GROUP, new byte[] {Envelope.STATE}, ShardStage.TIMEOUT);
+        var first = caller.query(Shards.MAP_GROUP, Opcode.STATE.toBytes(), ShardStage.TIMEOUT);
         return (GroupCaller) Proxy.newProxyInstance(
                 getClass().getClassLoader(),
                 new Class<?>[] {GroupCaller.class},

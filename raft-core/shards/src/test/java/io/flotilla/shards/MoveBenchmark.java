@@ -3,11 +3,11 @@ package io.flotilla.shards;
 import static io.flotilla.shards.ShardStage.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.ShardLimits;
 import io.flotilla.shards.format.ShardState;
-import io.flotilla.shards.machine.Step;
 import io.flotilla.sim.Setting;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -79,9 +79,9 @@ class MoveBenchmark {
             var result = update.call();
             int kind = command.copyBytes()[0];
             long nowMs = cluster.stage.nowMs();
-            if (kind == Step.Give.KIND) {
+            if (kind == Opcode.GIVE.code()) {
                 givenMs.putIfAbsent(ShardState.decode(store.get(RowKeys.state())).given, nowMs);
-            } else if (kind == Step.Take.KIND) {
+            } else if (kind == Opcode.TAKE.code()) {
                 long taken = ShardState.decode(store.get(RowKeys.state())).taken;
                 pausesMs.putIfAbsent(taken, nowMs - givenMs.getOrDefault(taken, nowMs));
             }

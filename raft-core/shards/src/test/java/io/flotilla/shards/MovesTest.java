@@ -6,11 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.StateInfo;
-import io.flotilla.shards.format.Envelope;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.ShardLimits;
-import io.flotilla.shards.machine.Step;
 import io.flotilla.shards.move.CapacityCheck;
 import io.flotilla.shards.move.StepSize;
 import io.flotilla.statemachine.OpenFiles;
@@ -40,7 +39,7 @@ class MovesTest {
     void diskThatRunsLowAfterAGiveHoldsOnlyTheNextOne() {
         Shards shards = filled();
         cluster.around = (group, command, store, update) -> {
-            if (command.copyBytes()[0] == Step.Give.KIND) {
+            if (command.copyBytes()[0] == Opcode.GIVE.code()) {
                 cluster.lowDisks.addAll(HOSTS);
             }
             return update.call();
@@ -96,7 +95,7 @@ class MovesTest {
         cluster.limits = ShardLimits.DEFAULT;
         AtomicInteger largeReads = new AtomicInteger();
         cluster.afterLookup = (group, query, store, right) -> {
-            if (((byte[]) query)[0] == Envelope.PAGE && right instanceof byte[] page && page.length > 1_000) {
+            if (((byte[]) query)[0] == Opcode.PAGE.code() && right instanceof byte[] page && page.length > 1_000) {
                 largeReads.incrementAndGet();
             }
             return right;

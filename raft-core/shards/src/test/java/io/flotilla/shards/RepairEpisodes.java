@@ -13,6 +13,7 @@ import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.shards.client.ShardCalls;
 import io.flotilla.shards.format.Envelope;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.Report;
 import io.flotilla.shards.format.RowKeys;
@@ -264,7 +265,7 @@ record RepairEpisodes(
 
     private boolean isCaughtUp(NodeHost host, long group) {
         try {
-            cluster.await(host.read(group, new byte[] {Envelope.STATE}, SHORT));
+            cluster.await(host.read(group, Opcode.STATE.toBytes(), SHORT));
             return true;
         } catch (CompletionException e) {
             return false;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.NodeHost;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.GroupConfig;
-import io.flotilla.shards.format.Envelope;
+import io.flotilla.shards.format.Opcode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -78,7 +78,7 @@ record RestoreEpisode(ShardRun run, ShardStage cluster, Workload workload, Featu
                                 .values()
                                 .iterator()
                                 .next());
-                cluster.await(host.read(group, new byte[] {Envelope.STATE}, TIMEOUT));
+                cluster.await(host.read(group, Opcode.STATE.toBytes(), TIMEOUT));
                 cluster.await(host.snapshot(group, TIMEOUT));
                 exports.put(group, directory.resolve("group-" + group));
                 host.exportSnapshot(group, exports.get(group));

@@ -8,7 +8,7 @@ import io.flotilla.GroupState;
 import io.flotilla.NodeHost;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.shards.client.ShardCalls;
-import io.flotilla.shards.machine.Step;
+import io.flotilla.shards.format.Opcode;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -67,7 +67,7 @@ class RetirementTest {
         cluster.await(host.placement().update(config.withPins(Map.of(Shards.MAP_GROUP, HOSTS.subList(0, 3))), TIMEOUT));
         cluster.stage.runFor(WAIT_MS);
         cluster.around = (group, command, store, update) -> {
-            if (Shards.isShard(group) && command.copyBytes()[0] == Step.Retire.KIND) {
+            if (Shards.isShard(group) && command.copyBytes()[0] == Opcode.RETIRE.code()) {
                 retiredMs.putIfAbsent(group, cluster.stage.nowMs());
             }
             return update.call();

@@ -9,7 +9,7 @@ import io.flotilla.ClientAccess;
 import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
 import io.flotilla.shards.client.ShardCalls;
-import io.flotilla.shards.format.Envelope;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.statemachine.Result;
@@ -83,7 +83,7 @@ class RoutingTest extends ShardFaults {
         pin(Map.of(FIRST, List.of("h4")));
         cluster.crash("h4");
         ClusterClient client = cluster.client("web");
-        var down = client.query(FIRST, new byte[] {Envelope.STATE}, TIMEOUT);
+        var down = client.query(FIRST, Opcode.STATE.toBytes(), TIMEOUT);
         var absent = client.query(7, new byte[0], TIMEOUT);
         cluster.stage.runFor(15_000);
         assertThat(absent)

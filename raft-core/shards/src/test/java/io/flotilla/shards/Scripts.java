@@ -6,6 +6,8 @@ import io.flotilla.Codec;
 import io.flotilla.GroupCodec;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,6 +57,21 @@ class Scripts extends TypedPartitionMachine<Scripts.Script, String, String> {
         }
     }
 
+    /** Rejects what throws, and changes nothing then. A sender appends the reason of each returned message. */
+    static final class Rejecting extends Scripts {
+        @Override
+        protected String reject(Script command, Exception failure, Partition partition) {
+            partition.cancelTimer("absent");
+            return "rejected";
+        }
+
+        @Override
+        public boolean onUndeliverable(ReturnedMessage message, Partition partition) {
+            partition.put(ROW, Lists.bytes(row(partition) + message.reason() + ";"));
+            return true;
+        }
+    }
+
     Scripts() {
         super(CODEC);
     }
@@ -84,6 +101,10 @@ class Scripts extends TypedPartitionMachine<Scripts.Script, String, String> {
                 case "sender" -> partition.put(ROW, Lists.bytes(row(partition) + partition.senderText()));
                 case "list" -> partition.put(ROW, Lists.bytes(partition.timers() + " " + partition.terms()));
                 case "clear" -> partition.clear();
+                case "shrink" -> shrink(partition);
+                case "rows" -> numbers(words[1]).forEach(name -> partition.put(Lists.bytes(name), ROW));
+                case "trim" -> numbers(words[1]).forEach(name -> partition.delete(Lists.bytes(name)));
+                case "terms" -> numbers(words[1]).forEach(partition::index);
                 case "loop" -> send(partition, partition.keyText(), new Script("loop"));
                 case "quietly" -> emitQuietly(partition);
                 case "throw" -> throw new ArithmeticException("a bug");
@@ -102,6 +123,16 @@ class Scripts extends TypedPartitionMachine<Scripts.Script, String, String> {
     @Override
     protected @Nullable String query(String query, PartitionReader partition) {
         return row(partition).equals(query) ? null : partition.keyText() + "=" + row(partition);
+    }
+
+    private static void shrink(Partition partition) {
+        if (!partition.clearSome()) {
+            partition.setTimer("shrink", Duration.ZERO);
+        }
+    }
+
+    private static Stream<String> numbers(String count) {
+        return IntStream.range(0, Integer.parseInt(count)).mapToObj(String::valueOf);
     }
 
     private static void emitQuietly(Partition partition) {

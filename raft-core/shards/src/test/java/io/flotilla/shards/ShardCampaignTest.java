@@ -4,8 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.flotilla.shards.format.Envelope;
-import io.flotilla.shards.machine.Step;
+import io.flotilla.shards.format.Opcode;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
@@ -45,7 +44,7 @@ class ShardCampaignTest {
         if (SEEDS >= 20) {
             assertThat(reached)
                     .containsKeys("backup", "failed backup", "late step", "replica move", "repair", "repair of the map")
-                    .containsKeys("lost range", "step " + Step.Cancel.KIND, "step " + Step.Retire.KIND)
+                    .containsKeys("lost range", "step " + Opcode.CANCEL.code(), "step " + Opcode.RETIRE.code())
                     .containsKeys("repair of the registry", "forgotten group", "hung update")
                     .containsKeys("uncommitted creation", "missing target", "forgotten host", "read after a repair")
                     .containsKeys(
@@ -57,11 +56,13 @@ class ShardCampaignTest {
                             "returned message",
                             "consistent cut",
                             "lapsed hold",
-                            "upgrade",
+                            "upgrade from format 2",
+                            "upgrade from format 3",
                             "warning after a repair")
-                    .containsKeys("refused key", "step " + Envelope.FIRE)
+                    .containsKeys("rejected message", "refunding rejection", "rejection below format 4", "large key")
+                    .containsKeys("refused key", "step " + Opcode.FIRE.code())
                     .containsKeys("undeliverable event", "failed handler", "skipped event", "late skip")
-                    .containsKeys("failure in a search", "clear", "date", "step " + Step.SetClock.KIND)
+                    .containsKeys("failure in a search", "clear", "date", "step " + Opcode.SET_CLOCK.code())
                     .doesNotContainValue(0);
         }
     }

@@ -12,11 +12,11 @@ import io.flotilla.Outcome;
 import io.flotilla.rocksdb.WriteView;
 import io.flotilla.shards.client.ShardCalls;
 import io.flotilla.shards.client.StatusReader;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.Report;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.ShardState;
-import io.flotilla.shards.machine.Step;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -107,7 +107,7 @@ class ShardFaultsTest extends ShardFaults {
         Ranges ownedBefore = cluster.await(calls.state(FIRST + 1)).owned;
         AtomicBoolean given = new AtomicBoolean();
         cluster.around = (group, command, store, update) -> {
-            given.compareAndSet(false, command.copyBytes()[0] == Step.Give.KIND);
+            given.compareAndSet(false, command.copyBytes()[0] == Opcode.GIVE.code());
             return update.call();
         };
         cluster.await(shards.startResize(1, TIMEOUT));

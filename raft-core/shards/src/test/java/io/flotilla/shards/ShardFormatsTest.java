@@ -26,6 +26,8 @@ import io.flotilla.shards.machine.MemoryStore;
 import io.flotilla.shards.machine.ShardMachine;
 import io.flotilla.shards.machine.Step;
 import io.flotilla.shards.partition.EventTable;
+import io.flotilla.shards.partition.HiddenRows;
+import io.flotilla.shards.partition.HiddenTotals;
 import io.flotilla.statemachine.testkit.CommandList;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -200,6 +202,25 @@ class ShardFormatsTest {
         addRowsAfter(new Step.SetClock(1, 0, 3).encode(), Envelope.user(bytes("abc"), script));
 
         assertThat(lines).isEqualTo(Files.readAllLines(GOLDEN.resolveSibling("format-v3-search.txt")));
+    }
+
+    @Test
+    void bytesOfFormat4AreUnchanged() throws Exception {
+        add("RaiseFormat", new Step.RaiseFormat(4).encode());
+        add("MarkSize", new Step.MarkSize(5, true).encode());
+        add("Give", new Step.Give(1, 2, 3, 4, 5, 4).encode());
+        MemoryStore store = new MemoryStore();
+        CommandList entry = new CommandList(7, List.of(new byte[0]));
+        entry.next();
+        HiddenRows hidden = new HiddenRows(store, entry.command());
+        hidden.extendTotals();
+        hidden.flush();
+        HiddenTotals totals = HiddenTotals.read(store);
+        totals.handledRejections = 6;
+        add("totals", totals.encode());
+        addRowsAfter(new Step.RaiseFormat(4).encode(), new Step.MarkSize(5, true).encode());
+
+        assertThat(lines).isEqualTo(Files.readAllLines(GOLDEN.resolveSibling("format-v4.txt")));
     }
 
     private void addRowsAfter(byte[]... entries) throws Exception {

@@ -11,11 +11,11 @@ import io.flotilla.Outcome;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.shards.client.ShardCalls;
 import io.flotilla.shards.format.Envelope;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.ShardMap;
 import io.flotilla.shards.format.ShardState;
-import io.flotilla.shards.machine.Step;
 import io.flotilla.statemachine.Result;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -107,7 +107,7 @@ class ShardRepairTest extends ShardFaults {
         String survivor = hostsOf(FIRST + 1).get(0);
         cluster.around = (group, command, store, update) -> {
             byte[] step = command.copyBytes();
-            if (group == FIRST + 1 && (step[0] == Step.Fence.KIND || step[0] == Step.Resolve.KIND)) {
+            if (group == FIRST + 1 && (step[0] == Opcode.FENCE.code() || step[0] == Opcode.RESOLVE.code())) {
                 steps.putIfAbsent((long) step[0], step);
             }
             return update.call();

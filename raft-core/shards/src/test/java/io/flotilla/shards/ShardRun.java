@@ -16,11 +16,11 @@ import io.flotilla.rocksdb.TinyFilters;
 import io.flotilla.rocksdb.WriteView;
 import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.Features;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.ShardState;
 import io.flotilla.shards.machine.MemoryStore;
-import io.flotilla.shards.machine.Step;
 import io.flotilla.shards.repair.Adoption;
 import io.flotilla.sim.Stage;
 import io.flotilla.statemachine.Command;
@@ -45,7 +45,7 @@ import java.util.function.BooleanSupplier;
  */
 final class ShardRun {
     static final Duration SHORT = Duration.ofSeconds(5);
-    static final String EARLY_FORMAT = "format 3 beside an older host";
+    static final String EARLY_FORMAT = "a new format beside an older host";
     static final String EQUAL_HASHES = "replicas with and without filters have equal state hashes";
     private static final int ROUNDS = 24;
     private static final int ADOPTED_VERSION = 2;
@@ -55,7 +55,7 @@ final class ShardRun {
     @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     private record Sent(long group, byte[] command) {
         boolean isTake(long target) {
-            return group == target && command[0] == Step.Take.KIND;
+            return group == target && command[0] == Opcode.TAKE.code();
         }
     }
 
@@ -79,7 +79,7 @@ final class ShardRun {
     /** The attempts and settlements of the relays, and the entries that fire timers. */
     private final List<Sent> deliveries = new ArrayList<>();
 
-    /** Whether some host is like one of release 0.8. */
+    /** Whether some host is like one of an earlier release. */
     private boolean hasOldHost;
 
     private boolean usesMessages;
@@ -103,9 +103,9 @@ final class ShardRun {
         cluster.features = adoptsLater() ? Features.OFF : Features.NEW_SERVICE;
         workload.usesFeatures = !adoptsLater();
         this.bank = new Bank(cluster, random.split(), this::count);
-        hasOldHost = upgradesLater();
-        cluster.stateFormat = hasOldHost ? 2 : Adoption.STATE_FORMAT;
-        usesMessages = !adoptsLater() && !upgradesLater();
+        hasOldHost = oldFormat() < Adoption.STATE_FORMAT;
+        cluster.stateFormat = oldFormat();
+        usesMessages = !adoptsLater() && oldFormat() >= 3;
         features.echoes = usesMessages;
         workload.hasSortKeys = usesMessages;
         cluster.around = this::update;
@@ -182,8 +182,9 @@ final class ShardRun {
         return seed % 4 == 3;
     }
 
-    private boolean upgradesLater() {
-        return seed % 4 == 1;
+    /** The newest format of the hosts at the start: that of release 0.8, of 0.9, or today's. */
+    private int oldFormat() {
+        return seed % 4 == 1 ? 2 : seed % 4 == 2 ? 3 : Adoption.STATE_FORMAT;
     }
 
     private void runRounds() {
@@ -201,7 +202,7 @@ final class ShardRun {
             stage.runFor(random.nextInt(600));
             if (adoptsLater() && round == ROUNDS / 3) {
                 adoptFeatures();
-            } else if (upgradesLater() && round == ROUNDS / 3) {
+            } else if (hasOldHost && round == ROUNDS / 3) {
                 upgrade();
             }
             features.refusedKey = round >= ROUNDS / 2 ? Workload.KEYS.get((int) (seed % 10)) : "";
@@ -221,6 +222,7 @@ final class ShardRun {
         heal();
         int groups = 1 + random.nextInt(5);
         stage.runFor(10_000);
+        new LargeKeyEpisode(this, cluster).play();
         cluster.await(cluster.on("h1").startResize(groups, TIMEOUT));
         audit(groups);
         new LastingFault(this, cluster, mistake).check(seed);
@@ -312,7 +314,7 @@ final class ShardRun {
         count("adoption");
     }
 
-    /** A rolling upgrade from release 0.8. The first transfers arrive before their groups have format 3. */
+    /** A rolling upgrade from release 0.8 or 0.9. Transfers arrive before their groups have the new format. */
     private void upgrade() {
         heal();
         cluster.stateFormat = Adoption.STATE_FORMAT;
@@ -323,7 +325,7 @@ final class ShardRun {
             usesMessages = true;
             stage.runFor(random.nextInt(2_000));
         }
-        count("upgrade");
+        count("upgrade from format " + oldFormat());
     }
 
     /** Does what the servers do after {@code flotilla require-version}, also after a repair. */
@@ -407,7 +409,7 @@ final class ShardRun {
             count("hung update");
         }
         byte[] bytes = command.copyBytes();
-        if (buggy && bytes[0] == Envelope.USER) {
+        if (buggy && bytes[0] == Opcode.USER.code()) {
             String place = group + "/" + command.index();
             fatalCommand = fatalCommand.isEmpty() ? place : fatalCommand;
             if (fatalCommand.equals(place)) {
@@ -416,14 +418,15 @@ final class ShardRun {
                 throw new IllegalStateException("a bug");
             }
         }
-        boolean step = bytes[0] != Envelope.USER
-                && bytes[0] != Envelope.EXTENDED
-                && bytes[0] != Envelope.RESIZE
-                && bytes[0] != Envelope.ACCEPT_LOSS
-                && bytes[0] != Envelope.SURVIVORS;
+        boolean step = bytes[0] != Opcode.USER.code()
+                && bytes[0] != Opcode.EXTENDED.code()
+                && bytes[0] != Opcode.RESIZE.code()
+                && bytes[0] != Opcode.ACCEPT_LOSS.code()
+                && bytes[0] != Opcode.SURVIVORS.code();
         boolean stalls = step && new SplittableRandom(seed + 31 * group + 1_000_003 * command.index()).nextInt(40) == 0;
         Sent sent = new Sent(group, bytes);
-        boolean delivery = bytes[0] == Envelope.DELIVER || bytes[0] == Envelope.SETTLE || bytes[0] == Envelope.FIRE;
+        boolean delivery =
+                bytes[0] == Opcode.DELIVER.code() || bytes[0] == Opcode.SETTLE.code() || bytes[0] == Opcode.FIRE.code();
         if (step && steps.putIfAbsent(group + "/" + command.term() + "/" + command.index(), sent) == null) {
             (delivery ? deliveries : history).add(sent);
             count(stalls ? "late step" : "step " + bytes[0]);
@@ -438,14 +441,14 @@ final class ShardRun {
             return update.call();
         }
         Result result = mistake.update(command, store, () -> mistake.onMessages(command, store, update));
-        if (step && bytes[0] != Envelope.DELIVERED && !delivery) {
+        if (step && bytes[0] != Opcode.DELIVERED.code() && !delivery) {
             ShardState state = ShardState.decode(store.get(RowKeys.state()));
             owners.onStep(group, command, state);
-            if (hasOldHost && state.isFormat3()) {
+            if (hasOldHost && state.format() > oldFormat()) {
                 count(EARLY_FORMAT);
             }
         }
-        if (bytes[0] == Step.Resolve.KIND || command.index() % (inMemory ? 50 : 500) == 0) {
+        if (bytes[0] == Opcode.RESOLVE.code() || command.index() % (inMemory ? 50 : 500) == 0) {
             features.checkTables(group, store);
         }
         return result;
@@ -526,6 +529,7 @@ final class ShardRun {
             byte[] dump = cluster.await(host.query(group.id(), new byte[] {ObservedMachine.DUMP}, TIMEOUT));
             MemoryStore store = MemoryStore.decode(Objects.requireNonNull(dump));
             Ranges owned = store.state().owned;
+            assertThat(store.state().format()).as("the format turns itself on").isEqualTo(Adoption.STATE_FORMAT);
             features.checkTables(group.id(), store);
             assertThat(store.scan(RowKeys.start(0), null, Integer.MAX_VALUE))
                     .as("the rows of group %s are its own", group.id())

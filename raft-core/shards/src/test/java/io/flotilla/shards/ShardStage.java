@@ -14,7 +14,10 @@ import io.flotilla.rocksdb.RocksDbStateMachine;
 import io.flotilla.rocksdb.RocksDbStores;
 import io.flotilla.rocksdb.TinyFilters;
 import io.flotilla.shards.format.Features;
+import io.flotilla.shards.format.Opcode;
+import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.ShardLimits;
+import io.flotilla.shards.format.ShardState;
 import io.flotilla.shards.host.ClusterFacts;
 import io.flotilla.shards.machine.MemoryReplica;
 import io.flotilla.shards.repair.Adoption;
@@ -82,6 +85,9 @@ final class ShardStage {
 
     /** The newest state format that a host offers when it starts. */
     int stateFormat = Adoption.STATE_FORMAT;
+
+    /** Whether the replica that has last begun a delivery had format 4. */
+    boolean receiverHasFormat4;
 
     /** By how much each host's wall clock is ahead of the simulated time. */
     ToLongFunction<String> skewMs = id -> 0;
@@ -256,7 +262,13 @@ final class ShardStage {
         return new ObservedMachine(
                 group,
                 machine,
-                (g, command, store, update) -> around.update(g, command, store, update),
+                (g, command, store, update) -> around.update(g, command, store, () -> {
+                    if (command.copyBytes()[0] == Opcode.DELIVER.code()) {
+                        receiverHasFormat4 =
+                                ShardState.decode(store.get(RowKeys.state())).isFormat4();
+                    }
+                    return update.call();
+                }),
                 afterLookup,
                 onHotKey);
     }

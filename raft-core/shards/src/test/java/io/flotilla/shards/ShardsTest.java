@@ -12,6 +12,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.shards.format.BackupHolds;
 import io.flotilla.shards.format.Envelope;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.machine.Step;
 import io.flotilla.shards.move.Backups;
@@ -139,9 +140,9 @@ class ShardsTest {
                 shards.resize(3, TIMEOUT),
                 shards.confirmSurvivors(List.of("h1"), TIMEOUT),
                 web.nextIndex(FIRST, TIMEOUT),
-                web.query(FIRST, new byte[] {Envelope.PAGE}, TIMEOUT),
+                web.query(FIRST, Opcode.PAGE.toBytes(), TIMEOUT),
                 web.propose(FIRST, new Step.Fence(99).encode(), TIMEOUT),
-                web.propose(Shards.MAP_GROUP, new byte[] {Envelope.REPLACE}, TIMEOUT))) {
+                web.propose(Shards.MAP_GROUP, Opcode.REPLACE.toBytes(), TIMEOUT))) {
             assertThatThrownBy(() -> cluster.await(call)).hasCauseInstanceOf(FlotillaException.PermissionDenied.class);
         }
         Shards admin = Shards.of(cluster.client("ops"), cluster.scheduler);

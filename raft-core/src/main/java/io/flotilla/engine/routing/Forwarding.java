@@ -48,7 +48,8 @@ final class Forwarding {
                                 & (GroupFeatures.COMPRESSION
                                         | GroupFeatures.TIME
                                         | GroupFeatures.APPLICATION_VERSIONS
-                                        | GroupFeatures.SHARD_MESSAGES))
+                                        | GroupFeatures.SHARD_MESSAGES
+                                        | GroupFeatures.SHARD_FORMAT_4))
                         != 0) {
             return Handshake.CALLS | use.feature();
         }

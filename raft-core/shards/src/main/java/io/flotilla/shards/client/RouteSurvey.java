@@ -7,6 +7,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.ReplicaRole;
 import io.flotilla.shards.ShardScheduler;
 import io.flotilla.shards.format.Envelope;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.ShardIds;
 import io.flotilla.shards.format.ShardState;
@@ -66,7 +67,7 @@ public final class RouteSurvey {
 
     private static CompletableFuture<Ranges> askLeader(NodeHost host, long group) {
         return host.reads()
-                .atIndex(group, 0, new byte[] {Envelope.STATE}, GROUP_TIMEOUT)
+                .atIndex(group, 0, Opcode.STATE.toBytes(), GROUP_TIMEOUT)
                 .thenApply(answer -> ShardState.decode(Envelope.open((byte[]) answer)))
                 .thenApply(state ->
                         state.isReconciled() ? Ranges.EMPTY.with(state.owned.of(Ranges.IN), group) : Ranges.EMPTY);

@@ -8,15 +8,14 @@ import io.flotilla.GroupCaller;
 import io.flotilla.Outcome;
 import io.flotilla.shards.ShardScheduler;
 import io.flotilla.shards.ShardStatus;
-import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.Failures;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Report;
 import io.flotilla.shards.format.ShardIds;
 import io.flotilla.shards.format.ShardLimits;
 import io.flotilla.shards.format.ShardMap;
 import io.flotilla.shards.format.ShardState;
 import io.flotilla.shards.format.Survivors;
-import io.flotilla.shards.format.Wire;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -41,7 +40,7 @@ public record ShardAdmin(@Nullable GroupCaller cluster, ShardScheduler scheduler
         return checked(() -> {
             ShardLimits.requireWithin("the number of groups", groups, ShardLimits.MAX_GROUPS);
             Poll poll = Poll.within(scheduler, timeout);
-            byte[] command = new Wire.Writer(Envelope.RESIZE).number(groups).toBytes();
+            byte[] command = Opcode.RESIZE.writer().number(groups).toBytes();
             return poll.until(Outcome.NOT_APPLIED, attempt -> new ShardCalls(caller(), attempt).map())
                     .thenCompose(map -> caller().sessions().propose(ShardIds.MAP_GROUP, command, poll.left()))
                     .thenAccept(ShardCalls::mapOf);
@@ -60,7 +59,7 @@ public record ShardAdmin(@Nullable GroupCaller cluster, ShardScheduler scheduler
     }
 
     public CompletableFuture<ShardStatus> reconcile(Duration timeout) {
-        return checked(() -> reconcileWith(Poll.within(scheduler, timeout), new byte[] {Envelope.RECONCILE}));
+        return checked(() -> reconcileWith(Poll.within(scheduler, timeout), Opcode.RECONCILE.toBytes()));
     }
 
     public CompletableFuture<ShardStatus> confirmSurvivors(Collection<String> hostIds, Duration timeout) {
@@ -93,7 +92,8 @@ public record ShardAdmin(@Nullable GroupCaller cluster, ShardScheduler scheduler
                                     throw new FlotillaException.InvalidRequest("the lost ranges are now " + map.lost()
                                             + ", not " + seen + "; read the status again");
                                 }
-                                byte[] command = new Wire.Writer(Envelope.ACCEPT_LOSS)
+                                byte[] command = Opcode.ACCEPT_LOSS
+                                        .writer()
                                         .number(map.number)
                                         .toBytes();
                                 return caller().propose(ShardIds.MAP_GROUP, command, attempt)
@@ -122,9 +122,7 @@ public record ShardAdmin(@Nullable GroupCaller cluster, ShardScheduler scheduler
                         ? completedFuture(state)
                         : calls.step(
                                 group,
-                                new Wire.Writer(Envelope.ACKNOWLEDGE)
-                                        .number(state.move)
-                                        .toBytes()));
+                                Opcode.ACKNOWLEDGE.writer().number(state.move).toBytes()));
     }
 
     private CompletableFuture<ShardMap> proposeToMap(Poll poll, byte[] command) {

@@ -5,6 +5,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.ProposalResult;
 import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.Failures;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Report;
 import io.flotilla.shards.format.ShardIds;
 import io.flotilla.shards.format.ShardMap;
@@ -18,15 +19,15 @@ import org.jspecify.annotations.Nullable;
 /** The module's own queries and commands. A refusal fails as unavailable, because the caller's view is outdated. */
 public record ShardCalls(GroupCaller caller, Duration timeout) {
     public CompletableFuture<ShardMap> map() {
-        return query(ShardIds.MAP_GROUP, new byte[] {Envelope.STATE}).thenApply(ShardMap::decode);
+        return query(ShardIds.MAP_GROUP, Opcode.STATE.toBytes()).thenApply(ShardMap::decode);
     }
 
     public CompletableFuture<ShardState> state(long group) {
-        return query(group, new byte[] {Envelope.STATE}).thenApply(ShardState::decode);
+        return query(group, Opcode.STATE.toBytes()).thenApply(ShardState::decode);
     }
 
     public CompletableFuture<Report> report(long group) {
-        return query(group, new byte[] {Envelope.REPORT}).thenApply(Report::decode);
+        return query(group, Opcode.REPORT.toBytes()).thenApply(Report::decode);
     }
 
     /** Asks the leader: only it knows the obstacle of its task, and a host's own replica may be far behind. */
@@ -43,8 +44,7 @@ public record ShardCalls(GroupCaller caller, Duration timeout) {
 
     /** Changes a map that was read, and stores it unless another change was first. */
     public CompletableFuture<ShardMap> change(ShardMap map, Consumer<ShardMap> change) {
-        Wire.Writer command =
-                new Wire.Writer(Envelope.REPLACE).number(map.version).number(map.repairs);
+        Wire.Writer command = Opcode.REPLACE.writer().number(map.version).number(map.repairs);
         change.accept(map);
         return caller.propose(ShardIds.MAP_GROUP, command.bytes(map.encode()).toBytes(), timeout)
                 .thenApply(ShardCalls::mapOf);

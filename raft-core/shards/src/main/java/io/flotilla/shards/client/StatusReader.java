@@ -1,8 +1,8 @@
 package io.flotilla.shards.client;
 
 import io.flotilla.shards.ShardStatus;
-import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.Failures;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.Report;
 import io.flotilla.shards.format.ResizePlanner;
@@ -65,20 +65,33 @@ public final class StatusReader {
                                             List.of())));
         }
         return CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new))
-                .thenCombine(namesLeftBehind(calls, map), (done, names) -> {
+                .thenCompose(done -> {
                     Map<Long, Answer> answers = new TreeMap<>();
                     asked.forEach((id, answer) -> answers.put(id, answer.join()));
-                    return build(map, problemsOf(map, mapReport.obstacle(), names), answers);
+                    return namesOf(calls, map, map.leftBehind)
+                            .thenCombine(
+                                    namesOf(calls, map, largeHashes(answers.values())),
+                                    (leftBehind, large) -> build(
+                                            map, problemsOf(map, mapReport.obstacle(), leftBehind), answers, large));
                 });
     }
 
+    private static List<Long> largeHashes(Collection<Answer> answers) {
+        return answers.stream()
+                .map(Answer::state)
+                .filter(Objects::nonNull)
+                .flatMap(state -> state.largeHashes.stream())
+                .toList();
+    }
+
     /** Reads the keys as a listing does, so a caller that may not list keys learns none. */
-    private static CompletableFuture<List<String>> namesLeftBehind(ShardCalls calls, ShardMap map) {
-        List<CompletableFuture<List<String>>> asked = map.leftBehind.stream()
+    private static CompletableFuture<List<String>> namesOf(ShardCalls calls, ShardMap map, List<Long> hashes) {
+        List<CompletableFuture<List<String>>> asked = hashes.stream()
                 .limit(NAMED_HASHES)
                 .map(hash -> calls.query(
                                 map.routes.at(hash),
-                                new Wire.Writer(Envelope.LIST)
+                                Opcode.LIST
+                                        .writer()
                                         .bytes(RowKeys.start(hash))
                                         .number(KEYS_PER_HASH)
                                         .toBytes())
@@ -88,6 +101,10 @@ public final class StatusReader {
         return CompletableFuture.allOf(asked.toArray(CompletableFuture<?>[]::new))
                 .thenApply(done ->
                         asked.stream().flatMap(names -> names.join().stream()).toList());
+    }
+
+    private static String listOf(List<String> names, int total) {
+        return names.isEmpty() ? "" : ": " + String.join(", ", names) + (names.size() < total ? ", ..." : "");
     }
 
     private static List<String> namesIn(byte[] page, long hash) {
@@ -104,7 +121,8 @@ public final class StatusReader {
         return names;
     }
 
-    private static ShardStatus build(ShardMap map, List<String> problems, Map<Long, Answer> answers) {
+    private static ShardStatus build(
+            ShardMap map, List<String> problems, Map<Long, Answer> answers, List<String> large) {
         List<ShardStatus.Group> groups = new ArrayList<>();
         boolean settled = map.isSettled();
         for (Map.Entry<Long, Answer> each : answers.entrySet()) {
@@ -146,14 +164,18 @@ public final class StatusReader {
                 map.leftBehind,
                 map.lost(),
                 problems,
-                warningsOf(answers.values()));
+                warningsOf(answers.values(), large));
+    }
+
+    public static String describeLarge(long count) {
+        return count + " keys have grown too large to move in a resize; shrink them";
     }
 
     public static String describeReturned(long count) {
         return count + " undeliverable messages have returned to their senders; see flotilla events";
     }
 
-    private static List<String> warningsOf(Collection<Answer> answers) {
+    private static List<String> warningsOf(Collection<Answer> answers, List<String> largeKeys) {
         List<String> warnings = new ArrayList<>();
         if (answers.stream().anyMatch(Answer::usesMessages)
                 && answers.stream().anyMatch(each -> each.state != null && each.state.inDoubt)) {
@@ -164,6 +186,10 @@ public final class StatusReader {
                 .sum();
         if (returned > 0) {
             warnings.add(describeReturned(returned));
+        }
+        int large = largeHashes(answers).size();
+        if (large > 0) {
+            warnings.add(describeLarge(large) + listOf(largeKeys, large));
         }
         answers.forEach(each -> warnings.addAll(each.warnings));
         return warnings;
@@ -184,10 +210,7 @@ public final class StatusReader {
         }
         if (!map.leftBehind.isEmpty()) {
             problems.add(map.leftBehind.size() + " partitions are too large to move; shrink them, and resize again"
-                    + (tooLarge.isEmpty()
-                            ? ""
-                            : ": " + String.join(", ", tooLarge)
-                                    + (tooLarge.size() < map.leftBehind.size() ? ", ..." : "")));
+                    + listOf(tooLarge, map.leftBehind.size()));
         }
         if (!obstacle.isEmpty()) {
             problems.add("the map's leader waits: " + obstacle);

@@ -143,6 +143,11 @@ public final class EventRelay {
         return obstacle.isEmpty() ? "" : "its events are not delivered: " + obstacle;
     }
 
+    /** Whether this server's application has paused the delivery. */
+    public boolean isPaused() {
+        return context.sink.isPaused();
+    }
+
     public synchronized List<String> warnings() {
         List<ParkedKeys.Parked> failing = parked.failingSince(context.scheduler.nowMs() - STALLED_MS);
         return !leading || failing.isEmpty()

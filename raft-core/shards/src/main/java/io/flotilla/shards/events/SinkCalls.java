@@ -168,6 +168,8 @@ public final class SinkCalls {
     private final ArrayDeque<Call> calls = new ArrayDeque<>();
     private int batches;
     private boolean watching;
+    /** Null unless the sink is paused. It completes once no batch is in flight. */
+    private @Nullable CompletableFuture<@Nullable Void> paused;
 
     /** On other time than the system's, the sink runs in the scheduler's tasks, so that a simulation is repeatable. */
     public SinkCalls(
@@ -187,7 +189,7 @@ public final class SinkCalls {
     public <T> CompletableFuture<T> inTurn(Supplier<CompletableFuture<T>> batch) {
         CompletableFuture<Boolean> turn = new CompletableFuture<>();
         synchronized (this) {
-            if (batches < MAX_BATCHES) {
+            if (batches < MAX_BATCHES && paused == null) {
                 batches++;
                 turn.complete(true);
             } else {
@@ -263,6 +265,26 @@ public final class SinkCalls {
         return Math.min(EventTable.MAX_PAGE_EVENTS, Math.max(limit, larger));
     }
 
+    /** Starts no further batch until {@link #resume}. The future completes once those in flight have ended. */
+    public synchronized CompletableFuture<@Nullable Void> pause() {
+        paused = paused == null ? new CompletableFuture<>() : paused;
+        dispatch();
+        return paused.copy();
+    }
+
+    public synchronized void resume() {
+        CompletableFuture<@Nullable Void> ended = paused;
+        paused = null;
+        if (ended != null) {
+            scheduler.schedule(0, () -> ended.complete(null));
+        }
+        dispatch();
+    }
+
+    public synchronized boolean isPaused() {
+        return paused != null;
+    }
+
     /** Interrupts the calls in flight. */
     public void close() {
         if (threads != null) {
@@ -270,13 +292,20 @@ public final class SinkCalls {
         }
     }
 
-    private void endTurn() {
-        CompletableFuture<Boolean> next;
-        synchronized (this) {
-            next = waiting.poll();
-            batches -= next == null ? 1 : 0;
+    private synchronized void endTurn() {
+        batches--;
+        dispatch();
+    }
+
+    /** Completes the futures in the scheduler's tasks, so that no caller's code runs under the lock. */
+    private void dispatch() {
+        CompletableFuture<@Nullable Void> pause = paused;
+        if (pause != null && batches == 0) {
+            scheduler.schedule(0, () -> pause.complete(null));
         }
-        if (next != null) {
+        while (pause == null && batches < MAX_BATCHES && !waiting.isEmpty()) {
+            CompletableFuture<Boolean> next = waiting.remove();
+            batches++;
             scheduler.schedule(0, () -> next.complete(true));
         }
     }

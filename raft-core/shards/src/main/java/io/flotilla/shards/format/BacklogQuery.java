@@ -9,13 +9,14 @@ package io.flotilla.shards.format;
  */
 @SuppressWarnings("ArrayRecordComponent") // instances are never compared
 public record BacklogQuery(byte[] from, int limit, String id, boolean withDelays) {
-    /** Decodes the bytes after {@link Envelope#BACKLOG}. */
+    /** Decodes the bytes after {@link Opcode#BACKLOG}. */
     public static BacklogQuery read(Wire.Reader in) {
         return new BacklogQuery(in.key(), (int) in.number(1, ShardLimits.MAX_PAGE_KEYS), in.text(), in.flag());
     }
 
     public byte[] encode() {
-        return new Wire.Writer(Envelope.BACKLOG)
+        return Opcode.BACKLOG
+                .writer()
                 .key(from)
                 .number(limit)
                 .text(id)

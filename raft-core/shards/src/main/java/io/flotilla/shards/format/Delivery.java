@@ -33,6 +33,10 @@ public record Delivery(long group, int repairs, long fence, List<Item> items) {
     public record Verdict(boolean taken, String refusal) {
         public static final Verdict WAIT = new Verdict(false, "");
         public static final Verdict DONE = new Verdict(true, "");
+
+        public static Verdict refused(String reason) {
+            return new Verdict(true, reason);
+        }
     }
 
     /**
@@ -53,7 +57,7 @@ public record Delivery(long group, int repairs, long fence, List<Item> items) {
         }
 
         public byte[] encode() {
-            Wire.Writer out = receiver.write(new Wire.Writer(Envelope.DELIVER)).number(tookMs);
+            Wire.Writer out = receiver.write(Opcode.DELIVER.writer()).number(tookMs);
             for (Verdict verdict : verdicts) {
                 out.flag(verdict.taken);
                 if (verdict.taken) {
@@ -64,7 +68,7 @@ public record Delivery(long group, int repairs, long fence, List<Item> items) {
         }
     }
 
-    /** Decodes the bytes after {@link Envelope#DELIVER}. */
+    /** Decodes the bytes after {@link Opcode#DELIVER}. */
     public static Delivery read(Wire.Reader in) {
         Delivery delivery = new Delivery(in.number(), in.count(), in.number(), new ArrayList<>());
         Kind[] kinds = Kind.values();
@@ -80,8 +84,7 @@ public record Delivery(long group, int repairs, long fence, List<Item> items) {
 
     @SuppressWarnings("EnumOrdinal") // the order is pinned by a test
     public byte[] encode() {
-        Wire.Writer out =
-                new Wire.Writer(Envelope.DELIVER).number(group).number(repairs).number(fence);
+        Wire.Writer out = Opcode.DELIVER.writer().number(group).number(repairs).number(fence);
         for (Item item : items) {
             out.unsignedByte(item.kind.ordinal())
                     .raw(item.id.toBytes())

@@ -11,7 +11,7 @@ package io.flotilla.shards.format;
  */
 @SuppressWarnings("ArrayRecordComponent") // instances are never compared
 public record FindQuery(String client, byte[] term, long from, int limit, byte[] query, boolean reportsFailures) {
-    /** Decodes the bytes after {@link Envelope#FIND}, or the start of a {@link SearchQuery}. */
+    /** Decodes the bytes after {@link Opcode#FIND}, or the start of a {@link SearchQuery}. */
     public static FindQuery read(Wire.Reader in) {
         return new FindQuery(
                 in.text(),
@@ -23,12 +23,12 @@ public record FindQuery(String client, byte[] term, long from, int limit, byte[]
     }
 
     public byte[] encode() {
-        Wire.Writer out = write(Envelope.FIND);
+        Wire.Writer out = write(Opcode.FIND);
         return (reportsFailures ? out.flag(true) : out).toBytes();
     }
 
-    Wire.Writer write(int kind) {
-        return new Wire.Writer(kind)
+    Wire.Writer write(Opcode opcode) {
+        return opcode.writer()
                 .text(client)
                 .bytes(term)
                 .number(from)

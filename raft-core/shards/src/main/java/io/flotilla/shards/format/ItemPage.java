@@ -36,11 +36,8 @@ public record ItemPage(long group, List<ShardItem> items, byte[] next, List<Long
 
     @SuppressWarnings("EnumOrdinal") // the order is pinned by a test
     public byte[] encode() {
-        Wire.Writer out = new Wire.Writer(Envelope.KEY)
-                .number(group)
-                .bytes(next)
-                .numbers(counts)
-                .flag(countsAll);
+        Wire.Writer out =
+                Opcode.KEY.writer().number(group).bytes(next).numbers(counts).flag(countsAll);
         for (ShardItem item : items) {
             out.number(item.kind().ordinal()).key(item.key()).bytes(item.name()).flag(item.ageMs() != null);
             Long ageMs = item.ageMs();

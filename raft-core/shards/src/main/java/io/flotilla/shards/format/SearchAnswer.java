@@ -35,7 +35,7 @@ public record SearchAnswer(Ranges served, List<Hit> hits, byte[] reached) {
     }
 
     public byte[] encode() {
-        Wire.Writer out = new Wire.Writer(Envelope.SEARCH);
+        Wire.Writer out = Opcode.SEARCH.writer();
         served.write(out);
         out.bytes(reached);
         hits.forEach(hit -> out.bytes(hit.position).flag(hit.failed).bytes(hit.data));

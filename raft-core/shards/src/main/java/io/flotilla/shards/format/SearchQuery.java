@@ -10,7 +10,7 @@ package io.flotilla.shards.format;
  */
 @SuppressWarnings("ArrayRecordComponent") // instances are never compared
 public record SearchQuery(FindQuery find, Ranges hashes, byte[] low, byte[] high, boolean descending) {
-    /** Decodes the bytes after {@link Envelope#SEARCH}. */
+    /** Decodes the bytes after {@link Opcode#SEARCH}. */
     public static SearchQuery read(Wire.Reader in) {
         SearchQuery query = new SearchQuery(
                 FindQuery.read(in),
@@ -23,7 +23,7 @@ public record SearchQuery(FindQuery find, Ranges hashes, byte[] low, byte[] high
     }
 
     public byte[] encode() {
-        Wire.Writer out = find.write(Envelope.SEARCH).flag(true);
+        Wire.Writer out = find.write(Opcode.SEARCH).flag(true);
         hashes.write(out);
         return out.bytes(low).bytes(high).flag(descending).toBytes();
     }

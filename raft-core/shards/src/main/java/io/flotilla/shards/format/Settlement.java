@@ -12,7 +12,7 @@ import java.util.List;
  */
 @SuppressWarnings("ArrayRecordComponent") // instances are never compared
 public record Settlement(byte[] row, Origin id, boolean released, String refusal) {
-    /** Decodes the bytes after {@link Envelope#SETTLE}. */
+    /** Decodes the bytes after {@link Opcode#SETTLE}. */
     public static List<Settlement> readAll(Wire.Reader in) {
         List<Settlement> all = new ArrayList<>();
         while (in.hasMore()) {
@@ -22,7 +22,7 @@ public record Settlement(byte[] row, Origin id, boolean released, String refusal
     }
 
     public static byte[] encode(List<Settlement> all) {
-        Wire.Writer out = new Wire.Writer(Envelope.SETTLE);
+        Wire.Writer out = Opcode.SETTLE.writer();
         all.forEach(each ->
                 out.bytes(each.row).raw(each.id.toBytes()).flag(each.released).text(each.refusal));
         return out.toBytes();

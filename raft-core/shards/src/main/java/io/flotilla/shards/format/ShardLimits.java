@@ -25,6 +25,11 @@ public record ShardLimits(int pageBytes, int partitionBytes, Duration step, long
         return suspensionMs / 3;
     }
 
+    /** The heap that one call may need to list or delete the rows of its key. It is part of format 4. */
+    public long heapBytesPerCall() {
+        return 2L * partitionBytes;
+    }
+
     public static void requireWithin(String name, int value, int most) {
         if (value < 1 || value > most) {
             throw new FlotillaException.InvalidRequest(name + " must be within 1.." + most + ", not " + value);

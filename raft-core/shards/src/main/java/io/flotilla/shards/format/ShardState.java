@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * given}.
  */
 public final class ShardState {
+    /** The newest format that this release applies. */
+    public static final int NEWEST_FORMAT = 4;
+
     private static final int FORMAT = 1;
     /** Stored once the group has {@link Features}, so that release 0.7 refuses its state. The layout is the same. */
     private static final int FEATURES_FORMAT = 2;
@@ -114,13 +117,18 @@ public final class ShardState {
     /** {@link Clock#NONE} until the application has asked this group for the date. */
     public Clock clock = Clock.NONE;
 
+    /** The format, if it is above 3; otherwise 0. */
+    public int laterFormat;
+    /** Some of the hashes whose partitions are too large to move. Only status reads them. */
+    public List<Long> largeHashes = List.of();
+
     /** Null stands for a new group. */
     public static ShardState decode(byte @Nullable [] bytes) {
         ShardState state = new ShardState();
         if (bytes == null) {
             return state;
         }
-        if (bytes[0] < FORMAT || bytes[0] > MESSAGES_FORMAT) {
+        if (bytes[0] < FORMAT || bytes[0] > NEWEST_FORMAT) {
             throw new IllegalStateException("a shard has format " + bytes[0] + "; use the release that wrote it");
         }
         Wire.Reader in = new Wire.Reader(bytes);
@@ -161,6 +169,10 @@ public final class ShardState {
         if (in.hasMore()) {
             state.clock = new Clock(in.number(), in.number(), in.number());
         }
+        if (in.hasMore()) {
+            state.laterFormat = in.count();
+            state.largeHashes = List.copyOf(in.numbers());
+        }
         return state;
     }
 
@@ -175,7 +187,7 @@ public final class ShardState {
     }
 
     public int format() {
-        return isFormat3() ? MESSAGES_FORMAT : hasFeatures() ? FEATURES_FORMAT : FORMAT;
+        return Math.max(laterFormat, isFormat3() ? MESSAGES_FORMAT : hasFeatures() ? FEATURES_FORMAT : FORMAT);
     }
 
     @SuppressWarnings("EnumOrdinal") // the order is pinned by a test
@@ -207,13 +219,21 @@ public final class ShardState {
             out.number(epoch).number(history).flag(inDoubt).number(holds.size());
             holds.forEach(hold -> out.number(hold.id).number(hold.since).number(hold.renewed));
         }
-        if (clock.number > 0) {
+        if (clock.number > 0 || isFormat4()) {
             out.number(clock.number).number(clock.term).number(clock.offsetMs);
+        }
+        if (isFormat4()) {
+            out.number(laterFormat).numbers(largeHashes);
         }
         return out.toBytes();
     }
 
-    /** Whether the group applies entries by the rules of release 0.9, which include messages. */
+    /** Whether the group applies entries by the rules of release 0.10; see {@link Features}. */
+    public boolean isFormat4() {
+        return laterFormat >= 4;
+    }
+
+    /** Whether the group applies entries by the rules of release 0.9 or later, which include messages. */
     public boolean isFormat3() {
         return epoch != 0;
     }

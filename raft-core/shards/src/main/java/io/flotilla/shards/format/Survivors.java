@@ -49,6 +49,6 @@ public record Survivors(int repairs, List<String> hostIds) {
     }
 
     public byte[] command() {
-        return write(new Wire.Writer(Envelope.SURVIVORS)).toBytes();
+        return write(Opcode.SURVIVORS.writer()).toBytes();
     }
 }

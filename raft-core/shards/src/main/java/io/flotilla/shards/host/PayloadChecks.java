@@ -5,6 +5,7 @@ import io.flotilla.shards.PartitionMachine;
 import io.flotilla.shards.client.HostChecks;
 import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.FindQuery;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Wire;
 import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
@@ -32,13 +33,13 @@ public final class PayloadChecks {
      */
     public static void check(PartitionMachine application, ByteBuffer envelope, boolean command) {
         Wire.Reader in = new Wire.Reader(envelope);
-        int kind = in.unsignedByte();
+        Opcode opcode = Opcode.of(in.unsignedByte());
         int version = 0;
         ByteBuffer payload;
-        if (kind == Envelope.USER || kind == Envelope.EXTENDED) {
-            version = Envelope.readHeader(kind, in).version();
+        if (opcode == Opcode.USER || opcode == Opcode.EXTENDED) {
+            version = Envelope.readHeader(opcode, in).version();
             payload = envelope.slice().asReadOnlyBuffer();
-        } else if (kind == Envelope.FIND || kind == Envelope.SEARCH) {
+        } else if (opcode == Opcode.FIND || opcode == Opcode.SEARCH) {
             payload = ByteBuffer.wrap(FindQuery.read(in).query()).asReadOnlyBuffer();
         } else {
             return;

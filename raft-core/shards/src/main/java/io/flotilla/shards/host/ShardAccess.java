@@ -7,11 +7,10 @@ import io.flotilla.shards.PartitionMachine;
 import io.flotilla.shards.client.RouteSurvey;
 import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.FindQuery;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.ShardIds;
 import io.flotilla.shards.format.Wire;
 import java.nio.ByteBuffer;
-import java.util.Map;
-import java.util.Objects;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,19 +23,6 @@ import org.slf4j.LoggerFactory;
 public record ShardAccess(ClientAccess server, KeyAccess keys, PartitionMachine application) implements ClientAccess {
     private static final Logger LOG = LoggerFactory.getLogger(ShardAccess.class);
     private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
-    private static final Map<Integer, String> ADMIN_SERVICES = Map.of(
-            Envelope.RESIZE,
-            "flotilla.shards.resize",
-            Envelope.ACCEPT_LOSS,
-            "flotilla.shards.accept-loss",
-            Envelope.RECONCILE,
-            "flotilla.shards.reconcile",
-            Envelope.SURVIVORS,
-            "flotilla.shards.survivors");
-    private static final Map<Integer, String> ADMIN_COMMANDS =
-            Map.of(Envelope.ACKNOWLEDGE, "flotilla.shards.acknowledge-repair", Envelope.SKIP, "flotilla.shards.skip");
-    private static final Map<Integer, String> ADMIN_QUERIES =
-            Map.of(Envelope.KEY, "flotilla.shards.key", Envelope.BACKLOG, "flotilla.shards.events");
 
     @Override
     public void check(Request request) {
@@ -86,28 +72,42 @@ public record ShardAccess(ClientAccess server, KeyAccess keys, PartitionMachine 
         boolean command = request.operation() == Operation.PROPOSE;
         ByteBuffer payload = request.payload();
         Wire.Reader in = new Wire.Reader(payload);
-        int kind = read || command ? in.unsignedByte() : 0;
-        if ((kind == Envelope.USER || (command && kind == Envelope.EXTENDED)) && !map) {
-            byte[] key = Envelope.readHeader(kind, in).key();
+        Opcode opcode = read || command ? Opcode.of(in.unsignedByte()) : null;
+        if (opcode == null || !opcode.isFor(map, command)) {
+            throw denied(request);
+        }
+        switch (opcode.access().clients()) {
+            case WITH_KEY_ACCESS -> checkKeys(request, opcode, in, payload);
+            case WITH_STATUS_ACCESS -> server.check(as(request, Operation.LOOKUP, EMPTY));
+            case ADMINISTRATORS ->
+                server.check(new Request(
+                        request.client(),
+                        Operation.CALL,
+                        Role.ADMIN,
+                        0,
+                        opcode.access().service(),
+                        EMPTY));
+            case NO_CLIENT -> throw denied(request);
+        }
+    }
+
+    /** @param in reads {@code payload} */
+    private void checkKeys(Request request, Opcode opcode, Wire.Reader in, ByteBuffer payload) {
+        if (opcode == Opcode.USER || opcode == Opcode.EXTENDED) {
+            byte[] key = Envelope.readHeader(opcode, in).key();
             Request inner = as(request, request.operation(), payload.slice());
             server.check(inner);
             keys.check(inner, key);
-        } else if (read && kind == Envelope.LIST && !map) {
-            checkListing(request);
-        } else if (read && (kind == Envelope.FIND || kind == Envelope.SEARCH) && !map) {
+        } else if (opcode == Opcode.FIND || opcode == Opcode.SEARCH) {
             checkSearch(request, FindQuery.read(in));
-        } else if (read && (kind == Envelope.STATE || kind == Envelope.REPORT)) {
-            server.check(as(request, Operation.LOOKUP, EMPTY));
-        } else if (command && map && ADMIN_SERVICES.containsKey(kind)) {
-            String service = ADMIN_SERVICES.get(kind);
-            server.check(new Request(request.client(), Operation.CALL, Role.ADMIN, 0, service, EMPTY));
-        } else if (!map && (command ? ADMIN_COMMANDS : ADMIN_QUERIES).containsKey(kind)) {
-            String service = Objects.requireNonNull((command ? ADMIN_COMMANDS : ADMIN_QUERIES).get(kind));
-            server.check(new Request(request.client(), Operation.CALL, Role.ADMIN, 0, service, EMPTY));
         } else {
-            throw new FlotillaException.PermissionDenied(
-                    "group " + request.groupId() + " belongs to the shards; call it only through Shards");
+            checkListing(request);
         }
+    }
+
+    private static FlotillaException denied(Request request) {
+        return new FlotillaException.PermissionDenied(
+                "group " + request.groupId() + " belongs to the shards; call it only through Shards");
     }
 
     private void checkListing(Request request) {

@@ -7,6 +7,7 @@ import io.flotilla.shards.PartitionMachine;
 import io.flotilla.shards.ShardStatus.Range;
 import io.flotilla.shards.client.StatusReader;
 import io.flotilla.shards.format.Envelope;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.ResizePlanner;
 import io.flotilla.shards.format.ShardIds;
@@ -98,6 +99,15 @@ public final class ShardHealth {
                 led.stream().mapToLong(each -> each.totals.returnedMessages).sum();
         if (returned > 0) {
             lines.add(StatusReader.describeReturned(returned));
+        }
+        if (led.stream().anyMatch(each -> each.totals.events > 0)
+                && shards.values().stream().anyMatch(all -> all.events().isPaused())) {
+            lines.add("events wait, because this server's application has paused their delivery, or is still starting");
+        }
+        long large =
+                led.stream().mapToLong(each -> each.state.largeHashes.size()).sum();
+        if (large > 0) {
+            lines.add(StatusReader.describeLarge(large) + "; flotilla shards names them");
         }
         led.stream()
                 .flatMap(each -> warningsOf(each.group))
@@ -203,6 +213,10 @@ public final class ShardHealth {
                 "flotilla.shards.messages.returned",
                 "Undeliverable messages that the groups of this leader keep",
                 () -> sumOfLed(totals -> totals.returnedMessages));
+        meters.gauge(
+                "flotilla.shards.messages.rejected",
+                "Rejected messages that did not return, in the groups that this server leads",
+                () -> sumOfLed(totals -> totals.handledRejections));
         oldest(meters, "timers.overdue", "How late the first due timer is", Inspection.Oldest::timerMs);
         oldest(meters, "events.oldest", "The age of the oldest undelivered event", Inspection.Oldest::eventMs);
         oldest(meters, "messages.oldest", "The age of the oldest undelivered message", Inspection.Oldest::messageMs);
@@ -259,13 +273,13 @@ public final class ShardHealth {
                 .filter(replica -> ShardIds.isShard(replica.groupId()) && replica.replicaRole() == ReplicaRole.LEADER)
                 .map(replica -> new Led(
                         replica.groupId(),
-                        ShardState.decode(readLocal(replica.groupId(), Envelope.STATE)),
-                        HiddenTotals.decode(readLocal(replica.groupId(), Envelope.TOTALS))))
+                        ShardState.decode(readLocal(replica.groupId(), Opcode.STATE)),
+                        HiddenTotals.decode(readLocal(replica.groupId(), Opcode.TOTALS))))
                 .toList();
     }
 
-    private byte @Nullable [] readLocal(long group, int query) {
-        return Envelope.open((byte[]) host.get().staleRead(group, new byte[] {(byte) query}));
+    private byte @Nullable [] readLocal(long group, Opcode query) {
+        return Envelope.open((byte[]) host.get().staleRead(group, query.toBytes()));
     }
 
     private void gauge(Meters meters, String name, String description, ToDoubleFunction<ShardMap> value) {
@@ -284,7 +298,7 @@ public final class ShardHealth {
             ReplicaRole role = host.get().info(ShardIds.MAP_GROUP).replicaRole();
             return role != ReplicaRole.LEADER && role != ReplicaRole.FOLLOWER
                     ? Optional.empty()
-                    : Optional.of(ShardMap.decode(readLocal(ShardIds.MAP_GROUP, Envelope.STATE)));
+                    : Optional.of(ShardMap.decode(readLocal(ShardIds.MAP_GROUP, Opcode.STATE)));
         } catch (FlotillaException e) {
             return Optional.empty();
         }

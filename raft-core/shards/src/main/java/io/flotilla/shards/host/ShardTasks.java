@@ -3,6 +3,7 @@ package io.flotilla.shards.host;
 import io.flotilla.shards.events.EventRelay;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.Wire;
+import io.flotilla.shards.machine.LargeKeys;
 import io.flotilla.shards.machine.LeaderClock;
 import io.flotilla.shards.machine.LeaderTask;
 import io.flotilla.shards.machine.LeaderWork;
@@ -23,7 +24,8 @@ public record ShardTasks(
         MessageRelay messages,
         TimerBacklog timers,
         LeaderClock clock,
-        RefusedIds refused)
+        RefusedIds refused,
+        LargeKeys largeKeys)
         implements LeaderWork {
     @Override
     public void start(long term) {
@@ -35,6 +37,7 @@ public record ShardTasks(
         messages.start();
         timers.task().start();
         refused.start();
+        largeKeys.task().start();
     }
 
     @Override
@@ -48,12 +51,23 @@ public record ShardTasks(
         messages.stop();
         timers.task().stop();
         refused.stop();
+        largeKeys.task().stop();
+    }
+
+    @Override
+    public void onWrite(long hash, long bytes) {
+        largeKeys.onWrite(hash, bytes);
     }
 
     @Override
     public void onStep() {
         moves.wake();
         adoption.wake();
+    }
+
+    @Override
+    public void onLargeKeys() {
+        largeKeys.task().wake();
     }
 
     @Override

@@ -2,10 +2,11 @@ package io.flotilla.shards.machine;
 
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.Wire;
+import io.flotilla.shards.partition.MeasuredWrites;
 import java.util.List;
 
 /** The background work of a group's leader, as its state machine sees it. No method blocks. */
-public interface LeaderWork {
+public interface LeaderWork extends MeasuredWrites.Listener {
     /** For a state machine without a host. */
     LeaderWork NONE = new LeaderWork() {};
 
@@ -13,8 +14,14 @@ public interface LeaderWork {
 
     default void stop() {}
 
+    @Override
+    default void onWrite(long hash, long bytes) {}
+
     /** A {@link Step} was applied. */
     default void onStep() {}
+
+    /** A step has left the group with keys that are marked as too large. */
+    default void onLargeKeys() {}
 
     /** The entry with this index has stored events. Lookups may not see it yet. */
     default void onEvents(long index) {}
@@ -29,7 +36,7 @@ public interface LeaderWork {
     default void onTimers(int timers, long tookMs, boolean moreDue) {}
 
     /**
-     * The leader has refused an {@code Envelope.EXTENDED} for lack of disk space, in format 3. The reader is positioned
+     * The leader has refused an {@code Opcode.EXTENDED} for lack of disk space, in format 3. The reader is positioned
      * after the kind byte.
      */
     default void onRefused(Wire.Reader command) {}

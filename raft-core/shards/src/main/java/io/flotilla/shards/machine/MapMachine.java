@@ -4,6 +4,7 @@ import io.flotilla.rocksdb.ReadView;
 import io.flotilla.rocksdb.RocksDbStateMachine;
 import io.flotilla.rocksdb.WriteView;
 import io.flotilla.shards.format.Envelope;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Report;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.ShardLimits;
@@ -37,18 +38,56 @@ public record MapMachine(LeaderTask task, IntSupplier repairs) implements RocksD
         try {
             Wire.Reader in = new Wire.Reader(command.copyBytes());
             int kind = in.unsignedByte();
-            int wanted = kind == Envelope.RESIZE ? (int) in.number(1, ShardLimits.MAX_GROUPS) : 0;
+            Opcode opcode = Opcode.of(kind);
+            if (opcode == null) {
+                throw Opcode.unknown(kind);
+            }
+            int wanted = opcode == Opcode.RESIZE ? (int) in.number(1, ShardLimits.MAX_GROUPS) : 0;
             if (wanted > 1 && map.routes.count() > MAX_RANGES) {
                 return Result.of(Envelope.error("the groups have " + map.routes.count() + " ranges, and the limit is "
                         + MAX_RANGES + "; resize to 1 first, which merges them"));
             }
-            next = switch (kind) {
-                case Envelope.RESIZE -> resize(map, wanted);
-                case Envelope.ACCEPT_LOSS -> acceptLoss(map, in.number());
-                case Envelope.RECONCILE -> reconcile(map);
-                case Envelope.SURVIVORS -> nameSurvivors(map, Survivors.read(in));
-                case Envelope.REPLACE -> replace(map, in.number(), in.number(), ShardMap.decode(in.bytes()));
-                default -> throw new Wire.Malformed("it has the unknown kind " + kind);
+            next = switch (opcode) {
+                case RESIZE -> resize(map, wanted);
+                case ACCEPT_LOSS -> acceptLoss(map, in.number());
+                case RECONCILE -> reconcile(map);
+                case SURVIVORS -> nameSurvivors(map, Survivors.read(in));
+                case REPLACE -> replace(map, in.number(), in.number(), ShardMap.decode(in.bytes()));
+                case USER,
+                        LIST,
+                        STATE,
+                        REPORT,
+                        PAGE,
+                        EXTENDED,
+                        FIND,
+                        EVENTS,
+                        TOTALS,
+                        DELIVERED,
+                        DELIVER,
+                        SETTLE,
+                        RECEIVER,
+                        KEY,
+                        BACKLOG,
+                        ACKNOWLEDGE,
+                        SKIP,
+                        FIRE,
+                        RENEW,
+                        SEARCH,
+                        EXPECT,
+                        BEGIN,
+                        CANCEL,
+                        GIVE,
+                        TAKE,
+                        DROP,
+                        RETIRE,
+                        FENCE,
+                        RESOLVE,
+                        ENABLE,
+                        UPGRADE,
+                        HOLD,
+                        SET_CLOCK,
+                        RAISE_FORMAT,
+                        MARK_SIZE -> throw Opcode.unknown(kind);
             };
         } catch (Wire.Malformed e) {
             return Result.of(Envelope.error(String.valueOf(e.getMessage())));
@@ -63,23 +102,24 @@ public record MapMachine(LeaderTask task, IntSupplier repairs) implements RocksD
         return new Result(0, Envelope.answer(encoded));
     }
 
-    /** The map's commands may use the disk reserve, because they are small, and the operator needs them. */
     @Override
     public ReserveUse reserveUse(ByteBuffer command) {
-        return ReserveUse.MOST;
+        Opcode opcode = command.hasRemaining() ? Opcode.of(command.get(command.position())) : null;
+        return opcode == null ? ReserveUse.NONE : opcode.reserveUse();
     }
 
     @Override
     public byte @Nullable [] lookup(Object query, ReadView store) {
-        int kind = query instanceof byte[] bytes && bytes.length == 1 ? bytes[0] : 0;
+        Opcode opcode = query instanceof byte[] bytes && bytes.length == 1 ? Opcode.of(bytes[0]) : null;
+        if (opcode == null || !opcode.isFor(true, false)) {
+            return Envelope.error("the map has no such query; call sharded groups only through Shards");
+        }
         ShardMap map = ShardMap.decode(store.get(RowKeys.state()));
         map.repairs = repairs.getAsInt();
-        return switch (kind) {
-            case Envelope.STATE -> Envelope.answer(map.encode());
-            case Envelope.REPORT ->
-                Envelope.answer(new Report(map.encode(), 0, task.obstacle(), null, false, List.of()).encode());
-            default -> Envelope.error("the map has no such query; call sharded groups only through Shards");
-        };
+        return Envelope.answer(
+                opcode == Opcode.STATE
+                        ? map.encode()
+                        : new Report(map.encode(), 0, task.obstacle(), null, false, List.of()).encode());
     }
 
     @Override

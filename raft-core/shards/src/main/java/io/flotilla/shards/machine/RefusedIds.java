@@ -3,6 +3,7 @@ package io.flotilla.shards.machine;
 import io.flotilla.NodeHost;
 import io.flotilla.shards.ShardScheduler;
 import io.flotilla.shards.format.Envelope;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Wire;
 import io.flotilla.shards.partition.Renewal;
 import java.nio.ByteBuffer;
@@ -51,9 +52,9 @@ public final class RefusedIds {
         take(); // the next leader keeps all ids until their callers have reached it
     }
 
-    /** @param command an {@link Envelope#EXTENDED} that is positioned after its kind byte */
+    /** @param command an {@link Opcode#EXTENDED} that is positioned after its kind byte */
     public void onRefused(Wire.Reader command) {
-        Envelope.Header header = Envelope.readHeader(Envelope.EXTENDED, command);
+        Envelope.Header header = Envelope.readHeader(Opcode.EXTENDED, command);
         if (header.requestId().length > 0) {
             note(new Renewal.Id(header.key(), header.requestId(), header.retentionSeconds()));
             task.wake();

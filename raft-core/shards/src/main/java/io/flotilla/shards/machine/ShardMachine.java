@@ -11,6 +11,7 @@ import io.flotilla.shards.format.Delivery;
 import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.Features;
 import io.flotilla.shards.format.FindQuery;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.Receiver;
 import io.flotilla.shards.format.Report;
@@ -68,6 +69,7 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
      * @param readableKeys the keys that a search may return
      * @param roundingMs by how much a timestamp may be below the true group time
      * @param clockMs for measurements, on which no state may depend
+     * @param heapBytesPerCall see {@link ShardLimits#heapBytesPerCall}
      */
     public record Context(
             long group,
@@ -78,7 +80,8 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
             Function<FindQuery, Predicate<byte[]>> readableKeys,
             int roundingMs,
             LongSupplier clockMs,
-            IntSupplier maxAnswerBytes) {
+            IntSupplier maxAnswerBytes,
+            long heapBytesPerCall) {
         /** For a group without a host, on an exact clock. */
         public static Context alone(long group) {
             return new Context(
@@ -90,7 +93,8 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
                     query -> key -> true,
                     0,
                     () -> 0,
-                    () -> Integer.MAX_VALUE);
+                    () -> Integer.MAX_VALUE,
+                    ShardLimits.DEFAULT.heapBytesPerCall());
         }
     }
 
@@ -104,7 +108,7 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
     private final Context context;
     private final CallWatch calls;
     private final Ages ages;
-    private final Runnable onClockUse;
+    private final Scope.Replica replica;
     private volatile Decoded decoded = new Decoded(null, new ShardState());
 
     public ShardMachine(PartitionMachine application, Context context) {
@@ -113,7 +117,8 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
         this.ages = new Ages(context.clockMs);
         this.updates = new PartitionUpdates(application, calls);
         this.context = context;
-        this.onClockUse = context.work::onClockUse;
+        this.replica = new Scope.Replica(
+                context.group, context.roundingMs, context.heapBytesPerCall, context.work::onClockUse);
         this.deadlines = new Deadlines(application, calls, key -> requireNoOlderMember(key, 3));
     }
 
@@ -122,35 +127,66 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
         try {
             Wire.Reader in = new Wire.Reader(command.copyBytes());
             int kind = in.unsignedByte();
-            return switch (kind) {
-                case Envelope.USER, Envelope.EXTENDED ->
-                    updatePartition(Envelope.readHeader(kind, in), in, command, store);
-                case Envelope.DELIVERED -> deleteEvents(in.rest(), command, store);
-                case Envelope.DELIVER -> deliver(Delivery.read(in), command, new MeasuredWrites(store));
-                case Envelope.SETTLE -> settle(Settlement.readAll(in), command, new MeasuredWrites(store));
-                case Envelope.FIRE -> fire((int) in.number(1, Integer.MAX_VALUE), command, store);
-                case Envelope.RENEW -> renew(in, command, store);
-                case Envelope.SKIP -> skip(in.key(), in.text(), command, store);
-                default -> apply(Step.decode(kind, in), command, store);
+            Opcode opcode = Opcode.of(kind);
+            if (opcode == null || !opcode.isFor(false, true)) {
+                return apply(Step.decode(kind, in), command, store); // it throws, as in all releases
+            } else if (opcode.isRefusedInHold() && shared(store).isHeld()) {
+                return Result.of(Envelope.refusal());
+            }
+            return switch (opcode) {
+                case USER, EXTENDED -> updatePartition(Envelope.readHeader(opcode, in), in, command, measured(store));
+                case DELIVERED -> deleteEvents(in.rest(), command, store);
+                case DELIVER -> deliver(Delivery.read(in), command, measured(store));
+                case SETTLE -> settle(Settlement.readAll(in), command, measured(store));
+                case FIRE -> fire((int) in.number(1, Integer.MAX_VALUE), command, store);
+                case RENEW -> renew(in, command, store);
+                case SKIP -> skip(in.key(), in.text(), command, store);
+                case EXPECT,
+                        BEGIN,
+                        CANCEL,
+                        GIVE,
+                        TAKE,
+                        DROP,
+                        RETIRE,
+                        FENCE,
+                        RESOLVE,
+                        ENABLE,
+                        UPGRADE,
+                        HOLD,
+                        ACKNOWLEDGE,
+                        SET_CLOCK,
+                        RAISE_FORMAT,
+                        MARK_SIZE -> apply(Step.decode(kind, in), command, store);
+                case LIST,
+                        STATE,
+                        REPORT,
+                        PAGE,
+                        FIND,
+                        EVENTS,
+                        TOTALS,
+                        RECEIVER,
+                        KEY,
+                        BACKLOG,
+                        RESIZE,
+                        ACCEPT_LOSS,
+                        REPLACE,
+                        RECONCILE,
+                        SURVIVORS,
+                        SEARCH -> throw Opcode.unknown(kind);
             };
         } catch (Wire.Malformed e) {
             return Result.of(Envelope.error(String.valueOf(e.getMessage())));
         }
     }
 
-    /** Deliveries, moves and repairs continue on a nearly full disk. A move checks the space for its rows itself. */
     @Override
     public ReserveUse reserveUse(ByteBuffer command) {
         Wire.Reader in = new Wire.Reader(command);
-        int kind = in.unsignedByte();
-        if (kind == Envelope.EXTENDED && decoded.state.isFormat3()) {
+        Opcode opcode = Opcode.of(in.unsignedByte());
+        if (opcode == Opcode.EXTENDED && Opcode.RENEW.isEnabledIn(decoded.state)) {
             context.work.onRefused(in); // the leader asks only while it refuses ordinary commands
         }
-        return switch (kind) {
-            case Envelope.USER, Envelope.EXTENDED -> ReserveUse.NONE;
-            case Envelope.DELIVER -> ReserveUse.HALF;
-            default -> ReserveUse.MOST;
-        };
+        return opcode == null ? ReserveUse.NONE : opcode.reserveUse();
     }
 
     /** Depends only on the stored state, so {@link #onTimer} records a repair that it meets. */
@@ -185,30 +221,64 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
             return mayDeliver(store) ? Outbox.read(store, shared(store), outbox) : null;
         } else if (query instanceof Renewal renewal) {
             return renewal.existingIn(store);
+        } else if (query instanceof LargeKeys.Query sizes) {
+            return sizes.run(store, shared(store));
         } else if (query instanceof Inspection.Query) {
             return query == Inspection.Query.OLDEST ? inspection(store).oldest() : warnings(store);
         }
         try {
             Wire.Reader in = new Wire.Reader(query instanceof byte[] bytes ? bytes : new byte[0]);
             int kind = in.unsignedByte();
-            return switch (kind) {
-                case Envelope.USER -> lookUpPartition(in, store);
-                case Envelope.LIST -> list(in.bytes(), (int) in.number(1, ShardLimits.MAX_PAGE_KEYS), store);
-                case Envelope.FIND -> find(FindQuery.read(in), store);
-                case Envelope.SEARCH -> search(SearchQuery.read(in), store);
-                case Envelope.STATE -> Envelope.answer(current(store).encode());
-                case Envelope.REPORT -> Envelope.answer(report(store).encode());
-                case Envelope.PAGE -> page(in.number(), in.position(), in.count(), in.count(), store);
-                case Envelope.EVENTS ->
+            Opcode opcode = Opcode.of(kind);
+            if (opcode == null) {
+                throw Opcode.unknown(kind);
+            } else if (opcode.isRefusedInHold() && shared(store).isHeld()) {
+                return Envelope.refusal();
+            }
+            return switch (opcode) {
+                case USER -> lookUpPartition(in, store);
+                case LIST -> list(in.bytes(), (int) in.number(1, ShardLimits.MAX_PAGE_KEYS), store);
+                case FIND -> find(FindQuery.read(in), store);
+                case SEARCH -> search(SearchQuery.read(in), store);
+                case STATE -> Envelope.answer(current(store).encode());
+                case REPORT -> Envelope.answer(report(store).encode());
+                case PAGE -> page(in.number(), in.position(), in.count(), in.count(), store);
+                case EVENTS ->
                     mayDeliver(store) ? Envelope.answer(EventTable.read(store, shared(store), in)) : Envelope.refusal();
-                case Envelope.KEY ->
-                    inspectKey(in.key(), in.bytes(), (int) in.number(1, ShardLimits.MAX_PAGE_KEYS), store);
-                case Envelope.BACKLOG ->
+                case KEY -> inspectKey(in.key(), in.bytes(), (int) in.number(1, ShardLimits.MAX_PAGE_KEYS), store);
+                case BACKLOG ->
                     Envelope.answer(
                             inspection(store).backlog(BacklogQuery.read(in)).encode());
-                case Envelope.RECEIVER -> receiver(store);
-                case Envelope.TOTALS -> Envelope.answer(HiddenTotals.read(store).encode());
-                default -> throw new Wire.Malformed("it has the unknown kind " + kind);
+                case RECEIVER -> receiver(store);
+                case TOTALS -> Envelope.answer(HiddenTotals.read(store).encode());
+                case EXTENDED,
+                        DELIVERED,
+                        DELIVER,
+                        SETTLE,
+                        ACKNOWLEDGE,
+                        SKIP,
+                        FIRE,
+                        RENEW,
+                        RESIZE,
+                        ACCEPT_LOSS,
+                        REPLACE,
+                        RECONCILE,
+                        SURVIVORS,
+                        EXPECT,
+                        BEGIN,
+                        CANCEL,
+                        GIVE,
+                        TAKE,
+                        DROP,
+                        RETIRE,
+                        FENCE,
+                        RESOLVE,
+                        ENABLE,
+                        UPGRADE,
+                        HOLD,
+                        SET_CLOCK,
+                        RAISE_FORMAT,
+                        MARK_SIZE -> throw Opcode.unknown(kind);
             };
         } catch (Wire.Malformed e) {
             return Envelope.error(String.valueOf(e.getMessage()));
@@ -227,9 +297,9 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
 
     private void handleDeadlines(Command entry, WriteView store, int maxTimers) {
         long startMs = calls.nowMs();
-        MeasuredWrites writes = new MeasuredWrites(store);
+        MeasuredWrites writes = measured(store);
         HiddenRows hidden = new HiddenRows(writes, entry);
-        Deadlines.Fired fired = deadlines.handle(scope(entry, writes, hidden), writes, maxTimers);
+        Deadlines.Fired fired = deadlines.handle(scope(entry, writes, hidden), maxTimers);
         finish(entry, hidden);
         if (maxTimers < Integer.MAX_VALUE) {
             context.work.onTimers(fired.timers(), calls.nowMs() - startMs, fired.more());
@@ -238,7 +308,7 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
 
     private Result fire(int maxTimers, Command entry, WriteView store) {
         ShardState state = shared(store);
-        if (!state.isFormat3() || state.reconciledRepairs != Envelope.repairsOf(entry.term())) {
+        if (!Opcode.FIRE.isEnabledIn(state) || state.reconciledRepairs != Envelope.repairsOf(entry.term())) {
             return Result.of(Envelope.refusal());
         }
         handleDeadlines(entry, store, maxTimers);
@@ -246,20 +316,20 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
     }
 
     private Result renew(Wire.Reader in, Command entry, WriteView store) {
-        if (!shared(store).isFormat3()) {
-            return apply(Step.decode(Envelope.RENEW, in), entry, store); // an unknown kind, as in release 0.8
+        if (!Opcode.RENEW.isEnabledIn(shared(store))) {
+            return apply(Step.decode(Opcode.RENEW.code(), in), entry, store); // an unknown kind, as in release 0.8
         }
         HiddenRows hidden = new HiddenRows(store, entry);
-        Renewal.read(in).apply(scope(entry, store, hidden));
+        Renewal.read(in).apply(scope(entry, measured(store), hidden));
         finish(entry, hidden);
         return Result.NONE;
     }
 
     private Result skip(byte[] arrival, String id, Command entry, WriteView store) {
         ShardState state = shared(store);
-        if (!state.isFormat3()) {
+        if (!Opcode.SKIP.isEnabledIn(state)) {
             return Result.of(Envelope.unsupported("an event can be skipped only once all servers run release 0.9"));
-        } else if (state.isHeld() || state.reconciledRepairs != Envelope.repairsOf(entry.term())) {
+        } else if (state.reconciledRepairs != Envelope.repairsOf(entry.term())) {
             return Result.of(Envelope.refusal());
         }
         HiddenRows hidden = new HiddenRows(store, entry);
@@ -280,8 +350,12 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
                 : Envelope.refusal();
     }
 
-    private Scope scope(Command entry, WriteView store, HiddenRows hidden) {
-        return new Scope(context.group, entry, shared(store), store, hidden, context.roundingMs, onClockUse);
+    private Scope scope(Command entry, MeasuredWrites store, HiddenRows hidden) {
+        return new Scope(replica, entry, shared(store), store, hidden);
+    }
+
+    private MeasuredWrites measured(WriteView store) {
+        return new MeasuredWrites(store, context.work);
     }
 
     private void finish(Command entry, HiddenRows hidden) {
@@ -295,7 +369,7 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
         }
     }
 
-    private Result updatePartition(Envelope.Header header, Wire.Reader in, Command entry, WriteView store) {
+    private Result updatePartition(Envelope.Header header, Wire.Reader in, Command entry, MeasuredWrites store) {
         ShardState state = shared(store);
         long hash = RowKeys.hash(header.key());
         int current = Envelope.repairsOf(entry.term());
@@ -303,11 +377,7 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
             return Result.of(Envelope.refusal());
         }
         HiddenRows hidden = new HiddenRows(store, entry);
-        Result result = updates.update(
-                new Scope(context.group, entry, state, store, hidden, context.roundingMs, onClockUse),
-                header,
-                hash,
-                in.rest());
+        Result result = updates.update(new Scope(replica, entry, state, store, hidden), header, hash, in.rest());
         finish(entry, hidden);
         if (result != null) {
             return result;
@@ -344,9 +414,6 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
     }
 
     private Result deleteEvents(byte[] receipts, Command entry, WriteView store) {
-        if (shared(store).isHeld()) {
-            return Result.of(Envelope.refusal());
-        }
         HiddenRows hidden = new HiddenRows(store, entry);
         EventTable.delete(store, hidden, receipts);
         finish(entry, hidden);
@@ -356,7 +423,7 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
     private Result deliver(Delivery attempt, Command entry, MeasuredWrites store) {
         HiddenRows hidden = new HiddenRows(store, entry);
         Scope scope = scope(entry, store, hidden);
-        Delivery.Answer answer = Inbox.apply(updates, scope, store, attempt);
+        Delivery.Answer answer = Inbox.apply(updates, scope, attempt);
         storeRevisions(scope, store);
         finish(entry, hidden);
         return new Result(0, Envelope.answer(answer.encode()));
@@ -364,12 +431,12 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
 
     private Result settle(List<Settlement> settlements, Command entry, MeasuredWrites store) {
         ShardState state = shared(store);
-        if (state.isHeld() || state.reconciledRepairs != Envelope.repairsOf(entry.term())) {
+        if (state.reconciledRepairs != Envelope.repairsOf(entry.term())) {
             return Result.of(Envelope.refusal());
         }
         HiddenRows hidden = new HiddenRows(store, entry);
         Scope scope = scope(entry, store, hidden);
-        Outbox.settle(updates, scope, store, settlements);
+        Outbox.settle(updates, scope, settlements);
         storeRevisions(scope, store);
         finish(entry, hidden);
         return new Result(0, Envelope.answer(new byte[0]));
@@ -397,6 +464,9 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
         store.put(RowKeys.state(), state.stored());
         finish(command, hidden);
         context.work.onStep();
+        if (!state.largeHashes.isEmpty()) {
+            context.work.onLargeKeys();
+        }
         if (!ownedBefore.equals(state.owned)) {
             context.work.onKeysLeft(ownedBefore.with(state.owned.of(Ranges.IN), Ranges.NONE), command.index());
         }
@@ -408,7 +478,7 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
     }
 
     private byte @Nullable [] lookUpPartition(Wire.Reader in, ReadView store) throws Exception {
-        byte[] key = Envelope.readHeader(Envelope.USER, in).key();
+        byte[] key = Envelope.readHeader(Opcode.USER, in).key();
         long hash = RowKeys.hash(key);
         return serves(store, hash)
                 ? Envelope.answer(application.lookup(in.rest(), new PartitionView(store, RowKeys.prefix(hash, key))))
@@ -453,8 +523,7 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
 
     private byte @Nullable [] receiver(ReadView store) {
         Receiver receiver = Receiver.of(shared(store), context.repairs.getAsInt(), HiddenTotals.read(store).fence, 0);
-        return Envelope.answer(
-                receiver.write(new Wire.Writer(Envelope.RECEIVER)).toBytes());
+        return Envelope.answer(receiver.write(Opcode.RECEIVER.writer()).toBytes());
     }
 
     private byte @Nullable [] page(long move, long from, int offset, int pageBytes, ReadView store) {
@@ -514,7 +583,8 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
             last = new Decoded(bytes, ShardState.decode(bytes));
             decoded = last;
             if (last.state.clock.number() > 0) {
-                onClockUse.run(); // also after a restart or a snapshot, so that no later call waits for the clock
+                context.work
+                        .onClockUse(); // also after a restart or a snapshot, so that no later call waits for the clock
             }
         }
         return last.state;

@@ -2,7 +2,7 @@ package io.flotilla.shards.machine;
 
 import io.flotilla.rocksdb.WriteView;
 import io.flotilla.shards.ShardStatus.Range;
-import io.flotilla.shards.format.Envelope;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.ShardState;
@@ -29,16 +29,20 @@ public sealed interface Step {
 
     static Step decode(int kind, Wire.Reader in) {
         long move = in.number(1, Long.MAX_VALUE / 4);
-        return switch (kind) {
-            case Expect.KIND -> new Expect(move, in.number(), readRange(in));
-            case Begin.KIND -> new Begin(move, in.number(), readRange(in));
-            case Cancel.KIND -> new Cancel(move, in.position());
-            case Give.KIND -> new Give(move, in.position(), in.count(), in.count(), in.count(), Give.readFormat(in));
-            case Take.KIND -> new Take(move, readRange(in), in.count(), in.flag(), in.number(), in.bytes());
-            case Drop.KIND -> new Drop(move, in.position());
-            case Retire.KIND -> new Retire(move);
-            case Fence.KIND -> new Fence(move);
-            case Resolve.KIND ->
+        Opcode opcode = Opcode.of(kind);
+        if (opcode == null) {
+            throw Opcode.unknown(kind);
+        }
+        return switch (opcode) {
+            case EXPECT -> new Expect(move, in.number(), readRange(in));
+            case BEGIN -> new Begin(move, in.number(), readRange(in));
+            case CANCEL -> new Cancel(move, in.position());
+            case GIVE -> new Give(move, in.position(), in.count(), in.count(), in.count(), Give.readFormat(in));
+            case TAKE -> new Take(move, readRange(in), in.count(), in.flag(), in.number(), in.bytes());
+            case DROP -> new Drop(move, in.position());
+            case RETIRE -> new Retire(move);
+            case FENCE -> new Fence(move);
+            case RESOLVE ->
                 new Resolve(
                         move,
                         in.count(),
@@ -46,17 +50,41 @@ public sealed interface Step {
                         Ranges.read(in),
                         in.hasMore() ? in.number() : 0,
                         in.hasMore() && in.flag());
-            case Enable.KIND -> new Enable((int) Math.min(move - 1, Integer.MAX_VALUE));
-            case Upgrade.KIND -> new Upgrade(move - 1, in.number(), in.number());
-            case Hold.KIND ->
+            case ENABLE -> new Enable((int) Math.min(move - 1, Integer.MAX_VALUE));
+            case UPGRADE -> new Upgrade(move - 1, in.number(), in.number());
+            case HOLD ->
                 new Hold(
                         in.number(),
                         Hold.Action.values()[(int) in.number(0, Hold.Action.values().length - 1L)],
                         in.number());
-            case Acknowledge.KIND -> new Acknowledge(move);
-            case SetClock.KIND -> new SetClock(move, in.number(), in.number());
-
-            default -> throw new Wire.Malformed("it has the unknown kind " + kind);
+            case ACKNOWLEDGE -> new Acknowledge(move);
+            case SET_CLOCK -> new SetClock(move, in.number(), in.number());
+            case RAISE_FORMAT -> new RaiseFormat((int) Math.min(move, Integer.MAX_VALUE));
+            case MARK_SIZE -> new MarkSize(in.position(), in.flag());
+            case USER,
+                    LIST,
+                    STATE,
+                    REPORT,
+                    PAGE,
+                    EXTENDED,
+                    FIND,
+                    EVENTS,
+                    TOTALS,
+                    DELIVERED,
+                    DELIVER,
+                    SETTLE,
+                    RECEIVER,
+                    KEY,
+                    BACKLOG,
+                    SKIP,
+                    FIRE,
+                    RENEW,
+                    RESIZE,
+                    ACCEPT_LOSS,
+                    REPLACE,
+                    RECONCILE,
+                    SURVIVORS,
+                    SEARCH -> throw Opcode.unknown(kind);
         };
     }
 
@@ -65,14 +93,12 @@ public sealed interface Step {
         return new Range(from, in.number(from + 1, Ranges.END));
     }
 
-    private static Wire.Writer start(int kind, long move) {
-        return new Wire.Writer(kind).number(move);
+    private static Wire.Writer start(Opcode opcode, long move) {
+        return opcode.writer().number(move);
     }
 
     /** Makes a group the target of a move. */
     record Expect(long move, long source, Range range) implements Step {
-        static final int KIND = 16;
-
         @Override
         public void apply(ShardState state, Command command, WriteView store, HiddenRows hidden) {
             if (state.isReconciled() && move > state.move && !state.retired) {
@@ -86,7 +112,7 @@ public sealed interface Step {
 
         @Override
         public byte[] encode() {
-            return start(KIND, move)
+            return start(Opcode.EXPECT, move)
                     .number(source)
                     .number(range.from())
                     .number(range.to())
@@ -96,8 +122,6 @@ public sealed interface Step {
 
     /** Makes a group the source of a move. The move is empty unless the group owns the whole range. */
     record Begin(long move, long target, Range range) implements Step {
-        static final int KIND = 17;
-
         @Override
         public void apply(ShardState state, Command command, WriteView store, HiddenRows hidden) {
             if (state.isReconciled() && move > state.move) {
@@ -110,7 +134,7 @@ public sealed interface Step {
 
         @Override
         public byte[] encode() {
-            return start(KIND, move)
+            return start(Opcode.BEGIN, move)
                     .number(target)
                     .number(range.from())
                     .number(range.to())
@@ -120,8 +144,6 @@ public sealed interface Step {
 
     /** Ends a move at what the source has given, even before it has begun. */
     record Cancel(long move, long low) implements Step {
-        public static final int KIND = 18;
-
         @Override
         public void apply(ShardState state, Command command, WriteView store, HiddenRows hidden) {
             if (state.isReconciled() && move > state.move) {
@@ -133,7 +155,7 @@ public sealed interface Step {
 
         @Override
         public byte[] encode() {
-            return start(KIND, move).number(low).toBytes();
+            return start(Opcode.CANCEL, move).number(low).toBytes();
         }
     }
 
@@ -141,15 +163,17 @@ public sealed interface Step {
      * Stops serving the next whole partitions.
      *
      * @param targetVersion the application version that the target is known to require
-     * @param targetFormat the state format that the target is known to have, 1 to 3
+     * @param targetFormat the state format that the target is known to have, at least 1
      */
     record Give(long move, long from, int pageBytes, int maxBytes, int targetVersion, int targetFormat)
             implements Step {
-        public static final int KIND = 19;
-
         /** Each format after the first adds a flag, which earlier releases ignore. */
         private static int readFormat(Wire.Reader in) {
-            return in.hasMore() && in.flag() ? (in.hasMore() && in.flag() ? 3 : 2) : 1;
+            int format = 1;
+            while (in.hasMore() && in.flag()) {
+                format++;
+            }
+            return format;
         }
 
         @Override
@@ -179,7 +203,7 @@ public sealed interface Step {
 
         @Override
         public byte[] encode() {
-            Wire.Writer out = start(KIND, move)
+            Wire.Writer out = start(Opcode.GIVE, move)
                     .number(from)
                     .number(pageBytes)
                     .number(maxBytes)
@@ -194,8 +218,6 @@ public sealed interface Step {
     /** Stores a piece of the given rows, and serves them after the last one. A piece may end within a row. */
     @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     record Take(long move, Range range, int offset, boolean last, long revision, byte[] piece) implements Step {
-        public static final int KIND = 20;
-
         /** Cuts this, which must have all given rows, into the next 1 to {@code count} pieces from an offset. */
         public List<Take> split(int from, int pieceBytes, int count) {
             List<Take> pieces = new ArrayList<>();
@@ -231,7 +253,7 @@ public sealed interface Step {
 
         @Override
         public byte[] encode() {
-            return start(KIND, move)
+            return start(Opcode.TAKE, move)
                     .number(range.from())
                     .number(range.to())
                     .number(offset)
@@ -244,8 +266,6 @@ public sealed interface Step {
 
     /** Deletes the rows that the target has taken. Repeat it until they are purged. */
     record Drop(long move, long taken) implements Step {
-        public static final int KIND = 21;
-
         @Override
         public void apply(ShardState state, Command command, WriteView store, HiddenRows hidden) {
             if (state.isIn(move, Role.SOURCE) && state.given == taken && state.purged < taken) {
@@ -258,14 +278,12 @@ public sealed interface Step {
 
         @Override
         public byte[] encode() {
-            return start(KIND, move).number(taken).toBytes();
+            return start(Opcode.DROP, move).number(taken).toBytes();
         }
     }
 
     /** Makes an empty group refuse all later moves, so that it may be destroyed. */
     record Retire(long move) implements Step {
-        public static final int KIND = 22;
-
         @Override
         public void apply(ShardState state, Command command, WriteView store, HiddenRows hidden) {
             if (state.isReconciled()
@@ -279,14 +297,12 @@ public sealed interface Step {
 
         @Override
         public byte[] encode() {
-            return start(KIND, move).toBytes();
+            return start(Opcode.RETIRE, move).toBytes();
         }
     }
 
     /** Stops all earlier moves, and keeps what the group holds until {@link Resolve}. */
     record Fence(long move) implements Step {
-        public static final int KIND = 23;
-
         @Override
         public void apply(ShardState state, Command command, WriteView store, HiddenRows hidden) {
             if (move > state.move) {
@@ -298,7 +314,7 @@ public sealed interface Step {
 
         @Override
         public byte[] encode() {
-            return start(KIND, move).toBytes();
+            return start(Opcode.FENCE, move).toBytes();
         }
     }
 
@@ -312,8 +328,6 @@ public sealed interface Step {
      * @param inDoubt whether some groups have returned to the past, but not all to one consistent cut
      */
     record Resolve(long move, int repairs, Ranges kept, Ranges added, long history, boolean inDoubt) implements Step {
-        public static final int KIND = 24;
-
         @Override
         public void apply(ShardState state, Command command, WriteView store, HiddenRows hidden) {
             if (state.move != move || state.role != Role.FENCED || state.repairs != repairs) {
@@ -351,7 +365,7 @@ public sealed interface Step {
 
         @Override
         public byte[] encode() {
-            Wire.Writer out = start(KIND, move).number(repairs);
+            Wire.Writer out = start(Opcode.RESOLVE, move).number(repairs);
             kept.write(out);
             added.write(out);
             return (history == 0 ? out : out.number(history).flag(inDoubt)).toBytes();
@@ -363,8 +377,6 @@ public sealed interface Step {
      * has that version plus one.
      */
     record Enable(int version) implements Step {
-        public static final int KIND = 25;
-
         @Override
         public void apply(ShardState state, Command command, WriteView store, HiddenRows hidden) {
             if (!state.hasFeatures() && command.applicationVersion() >= version) {
@@ -374,7 +386,7 @@ public sealed interface Step {
 
         @Override
         public byte[] encode() {
-            return start(KIND, version + 1L).toBytes();
+            return start(Opcode.ENABLE, version + 1L).toBytes();
         }
     }
 
@@ -386,11 +398,9 @@ public sealed interface Step {
      *     because a reconciliation may have replaced the history
      */
     record Upgrade(long move, long epoch, long history) implements Step {
-        public static final int KIND = 26;
-
         @Override
         public void apply(ShardState state, Command command, WriteView store, HiddenRows hidden) {
-            if (state.hasFeatures()
+            if (Opcode.UPGRADE.isEnabledIn(state)
                     && !state.isFormat3()
                     && state.move == move
                     && state.dropped == state.given
@@ -403,7 +413,7 @@ public sealed interface Step {
 
         @Override
         public byte[] encode() {
-            return start(KIND, move + 1).number(epoch).number(history).toBytes();
+            return start(Opcode.UPGRADE, move + 1).number(epoch).number(history).toBytes();
         }
     }
 
@@ -413,8 +423,6 @@ public sealed interface Step {
      * @param renewed for {@link Action#EXPIRE}: the index of the last renewal that the leader has seen
      */
     record Hold(long id, Action action, long renewed) implements Step {
-        public static final int KIND = 27;
-
         private static final int MAX_HOLDS = 32;
 
         /** The order is part of the format. */
@@ -427,7 +435,7 @@ public sealed interface Step {
 
         @Override
         public void apply(ShardState state, Command command, WriteView store, HiddenRows hidden) {
-            if (!state.isFormat3() || !state.isReconciled()) {
+            if (!Opcode.HOLD.isEnabledIn(state) || !state.isReconciled()) {
                 return;
             }
             ShardState.Hold old = state.hold(id).orElse(null);
@@ -447,7 +455,7 @@ public sealed interface Step {
         @Override
         @SuppressWarnings("EnumOrdinal") // the order is pinned by a test
         public byte[] encode() {
-            return start(KIND, 1)
+            return start(Opcode.HOLD, 1)
                     .number(id)
                     .number(action.ordinal())
                     .number(renewed)
@@ -457,8 +465,6 @@ public sealed interface Step {
 
     /** Ends the warning about a repair, unless a later move or reconciliation has begun. */
     record Acknowledge(long move) implements Step {
-        public static final int KIND = Envelope.ACKNOWLEDGE;
-
         @Override
         public void apply(ShardState state, Command command, WriteView store, HiddenRows hidden) {
             state.inDoubt &= state.move > move;
@@ -466,7 +472,7 @@ public sealed interface Step {
 
         @Override
         public byte[] encode() {
-            return start(KIND, move).toBytes();
+            return start(Opcode.ACKNOWLEDGE, move).toBytes();
         }
     }
 
@@ -475,18 +481,61 @@ public sealed interface Step {
      * a delayed step cannot overwrite a newer clock.
      */
     record SetClock(long number, long term, long wallClockMs) implements Step {
-        public static final int KIND = 37;
-
         @Override
         public void apply(ShardState state, Command command, WriteView store, HiddenRows hidden) {
-            if (state.isFormat3() && command.term() == term && number > state.clock.number()) {
+            if (Opcode.SET_CLOCK.isEnabledIn(state) && command.term() == term && number > state.clock.number()) {
                 state.clock = new ShardState.Clock(number, term, wallClockMs - command.timeMs());
             }
         }
 
         @Override
         public byte[] encode() {
-            return start(KIND, number).number(term).number(wallClockMs).toBytes();
+            return start(Opcode.SET_CLOCK, number)
+                    .number(term)
+                    .number(wallClockMs)
+                    .toBytes();
+        }
+    }
+
+    /** Turns on a format after 3 permanently. These formats have the same stream of rows, so a move need not pause. */
+    record RaiseFormat(int format) implements Step {
+        @Override
+        public void apply(ShardState state, Command command, WriteView store, HiddenRows hidden) {
+            if (Opcode.RAISE_FORMAT.isEnabledIn(state)
+                    && format > state.format()
+                    && format <= ShardState.NEWEST_FORMAT) {
+                state.laterFormat = format;
+            }
+        }
+
+        @Override
+        public byte[] encode() {
+            return start(Opcode.RAISE_FORMAT, format).toBytes();
+        }
+    }
+
+    /** Records for status whether a hash is too large to move. The leader's next measurement corrects a late step. */
+    record MarkSize(long hash, boolean large) implements Step {
+        private static final int MAX_MARKS = 16;
+
+        boolean changes(ShardState state) {
+            return large != state.largeHashes.contains(hash) && (!large || state.largeHashes.size() < MAX_MARKS);
+        }
+
+        @Override
+        public void apply(ShardState state, Command command, WriteView store, HiddenRows hidden) {
+            if (Opcode.MARK_SIZE.isEnabledIn(state) && changes(state)) {
+                List<Long> marked = new ArrayList<>(state.largeHashes);
+                if (!marked.remove(Long.valueOf(hash))) {
+                    marked.add(hash);
+                }
+                state.largeHashes = List.copyOf(marked);
+            }
+        }
+
+        @Override
+        public byte[] encode() {
+            return start(Opcode.MARK_SIZE, 1).number(hash).flag(large).toBytes();
         }
     }
 }

@@ -2,8 +2,7 @@ package io.flotilla.shards.machine;
 
 import io.flotilla.shards.ShardScheduler;
 import io.flotilla.shards.client.ShardCalls;
-import io.flotilla.shards.format.Envelope;
-import io.flotilla.shards.format.Wire;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.partition.Deadlines;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -31,7 +30,7 @@ public final class TimerBacklog {
             }
             ShardCalls own = calls.get();
             return own.caller()
-                    .propose(group, new Wire.Writer(Envelope.FIRE).number(limit).toBytes(), own.timeout())
+                    .propose(group, Opcode.FIRE.writer().number(limit).toBytes(), own.timeout())
                     .thenApply(any -> LeaderTask.IDLE);
         });
     }

@@ -6,8 +6,8 @@ import io.flotilla.NodeHost;
 import io.flotilla.shards.ShardScheduler;
 import io.flotilla.shards.client.Routes;
 import io.flotilla.shards.client.ShardCalls;
-import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.Failures;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.Receiver;
 import io.flotilla.shards.format.ShardIds;
@@ -139,7 +139,7 @@ public final class Receivers {
         reads.values().removeIf(CompletableFuture::isDone);
         return reads.computeIfAbsent(
                 group,
-                any -> calls.query(group, new byte[] {Envelope.RECEIVER})
+                any -> calls.query(group, Opcode.RECEIVER.toBytes())
                         .thenCombine(host.groups().membership(group, calls.timeout()), (answer, members) -> {
                             Wire.Reader in = new Wire.Reader(answer);
                             in.unsignedByte();

@@ -5,8 +5,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.flotilla.NodeHost;
 import io.flotilla.shards.ShardScheduler;
 import io.flotilla.shards.client.ShardCalls;
-import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.Failures;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.ShardLimits;
 import io.flotilla.shards.format.ShardMap;
 import io.flotilla.shards.format.ShardState;
@@ -73,6 +73,7 @@ public record SourceDriver(
         CompletableFuture<?> spare = requireRoom(source.peer);
         return answered.thenCompose(target -> requireFeatures(source, target))
                 .thenCompose(target -> requireFormat3(source, target))
+                .thenCompose(target -> requireFormat4(source, target))
                 .thenCompose(target -> requireVersion(source.peer, version)
                         .thenCompose(any -> spare)
                         .thenCompose(any -> give(source, target, version)));
@@ -90,6 +91,12 @@ public record SourceDriver(
                 ? completedFuture(target)
                 : adoption.upgrade(host, calls, source.peer, target, source.history)
                         .thenApply(upgraded -> requireTarget(source, upgraded));
+    }
+
+    private CompletableFuture<ShardState> requireFormat4(ShardState source, ShardState target) {
+        return !source.isFormat4() || target.isFormat4()
+                ? completedFuture(target)
+                : Adoption.raiseFormat(host, calls, source.peer).thenApply(raised -> requireTarget(source, raised));
     }
 
     private CompletableFuture<?> requireVersion(long target, int version) {
@@ -144,7 +151,8 @@ public record SourceDriver(
         if (target.taken >= source.given) {
             return completedFuture(target);
         }
-        byte[] query = new Wire.Writer(Envelope.PAGE)
+        byte[] query = Opcode.PAGE
+                .writer()
                 .number(source.move)
                 .number(target.taken)
                 .number(0)

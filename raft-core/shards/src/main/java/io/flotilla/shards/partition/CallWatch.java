@@ -1,6 +1,7 @@
 package io.flotilla.shards.partition;
 
 import io.flotilla.shards.ShardItem;
+import io.flotilla.shards.format.Delivery;
 import io.flotilla.shards.format.RowKeys;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -9,7 +10,10 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs and remembers the calls of the application that take over a second on one replica. Thread safe. */
+/**
+ * Logs the application's calls that take over a second on one replica, and its rejected messages that do not return. It
+ * remembers the slow calls. Thread safe.
+ */
 public final class CallWatch {
     private static final Logger LOG = LoggerFactory.getLogger(CallWatch.class);
 
@@ -26,6 +30,8 @@ public final class CallWatch {
     private final LongSupplier clockMs;
     private final ArrayDeque<Slow> recent = new ArrayDeque<>();
     private long nextLogMs = Long.MIN_VALUE;
+    private long nextRejectionLogMs = Long.MIN_VALUE;
+    private long unloggedRejections;
 
     public CallWatch(long group, LongSupplier clockMs) {
         this.group = group;
@@ -62,6 +68,29 @@ public final class CallWatch {
         if (isSlow(startMs)) {
             note(new Slow(what, key, nowMs() - startMs, nowMs()));
         }
+    }
+
+    /** Reports a rejected message that does not return to its sender. */
+    synchronized void onUnreturned(Delivery.Item message, String failure, String why) {
+        unloggedRejections++;
+        if (nowMs() >= nextRejectionLogMs) {
+            nextRejectionLogMs = nowMs() + LOG_EVERY_MS;
+            LOG.warn(
+                    "key {} has rejected message {} of key {} with {}. It does not return, because {}; group {} has had {} such messages since the last warning",
+                    RowKeys.describe(message.to()),
+                    message.id().text(),
+                    RowKeys.describe(message.from()),
+                    failure,
+                    why,
+                    group,
+                    unloggedRejections);
+            unloggedRejections = 0;
+        }
+    }
+
+    /** Reports a timer that was undone, because it has tried to list or clear too large a key. */
+    void onTimerPostponed(byte[] key, KeyTooLarge reason) {
+        LOG.warn("a timer of key {} is postponed: {}", RowKeys.describe(key), reason.getMessage());
     }
 
     private synchronized void note(Slow slow) {

@@ -28,9 +28,19 @@ public record Deadlines(PartitionMachine application, CallWatch watch, Consumer<
     private static final long STALL_MS = 2_000;
 
     private static final long UPGRADE_WAIT_MS = 1_000;
+    /** It is part of format 4. */
+    private static final long LARGE_KEY_WAIT_MS = 60_000;
+
+    private enum Outcome {
+        FIRED,
+        /** The timer is undone, because it needs format 3 or the leader's clock. */
+        MUST_WAIT,
+        /** The timer is undone. The key's size is no bug of the application, so it must not stop the group. */
+        KEY_TOO_LARGE
+    }
 
     /** Handles the first deadlines that are due. */
-    public Fired handle(Scope scope, MeasuredWrites writes, int maxTimers) {
+    public Fired handle(Scope scope, int maxTimers) {
         long nextMs = HiddenTotals.read(scope.store).nextDeadlineMs;
         long nowMs = scope.entry.timeMs();
         long keepIdsUntilMs = scope.state.isFormat3() ? noticeOutage(scope, nextMs) : 0;
@@ -38,7 +48,7 @@ public record Deadlines(PartitionMachine application, CallWatch watch, Consumer<
         boolean complete = nextMs > nowMs || findDue(scope, nextMs, maxTimers, due);
         int handled = 0;
         int fired = 0;
-        while (handled < due.size() && writes.hasCapacity()) {
+        while (handled < due.size() && scope.store.hasCapacity()) {
             byte[] entry = due.get(handled++);
             byte[] row = HiddenKeys.rowOfDeadlineEntry(entry);
             byte[] value = scope.store.get(row);
@@ -52,8 +62,12 @@ public record Deadlines(PartitionMachine application, CallWatch watch, Consumer<
                 continue;
             }
             scope.hidden.remove(row, value);
-            if (!isTimer || !scope.state.owns(RowKeys.hashOf(row)) || fire(scope, row)) {
+            Outcome outcome = isTimer && scope.state.owns(RowKeys.hashOf(row)) ? fire(scope, row) : Outcome.FIRED;
+            if (outcome == Outcome.FIRED) {
                 fired += isTimer ? 1 : 0;
+            } else if (outcome == Outcome.KEY_TOO_LARGE) {
+                HiddenKeys.setDeadline(value, nowMs + LARGE_KEY_WAIT_MS);
+                scope.hidden.add(row, value);
             } else if (scope.state.isFormat3()) {
                 scope.hidden.add(row, value); // it stays the first due timer until the leader has committed its clock
                 complete = false;
@@ -99,8 +113,7 @@ public record Deadlines(PartitionMachine application, CallWatch watch, Consumer<
         return totals.keepIdsUntilMs;
     }
 
-    /** Returns false if the timer is undone, because it needs format 3 or the leader's clock. */
-    private boolean fire(Scope scope, byte[] row) {
+    private Outcome fire(Scope scope, byte[] row) {
         byte[] key = HiddenKeys.routingKey(row);
         String name = new String(HiddenKeys.name(row), UTF_8);
         PartitionChanges partition = new PartitionChanges(application, scope, RowKeys.hashOf(row), key, null);
@@ -110,6 +123,10 @@ public record Deadlines(PartitionMachine application, CallWatch watch, Consumer<
             fireOrReject(scope, name, partition);
         } catch (DamagedStateException e) {
             throw e;
+        } catch (KeyTooLarge e) {
+            scope.hidden.rollbackToSavepoint();
+            watch.onTimerPostponed(key, e);
+            return Outcome.KEY_TOO_LARGE;
         } catch (Throwable e) { // user code may throw anything
             if (e instanceof Error || !partition.mustWait()) {
                 throw new CommandFailedException(
@@ -120,7 +137,7 @@ public record Deadlines(PartitionMachine application, CallWatch watch, Consumer<
         if (partition.mustWait()) {
             scope.hidden.rollbackToSavepoint();
         }
-        return !partition.mustWait();
+        return partition.mustWait() ? Outcome.MUST_WAIT : Outcome.FIRED;
     }
 
     private void fireOrReject(Scope scope, String name, PartitionChanges partition) throws Exception {

@@ -4,7 +4,7 @@ import io.flotilla.rocksdb.ReadView;
 import io.flotilla.rocksdb.WriteView;
 import io.flotilla.shards.Event;
 import io.flotilla.shards.EventPosition;
-import io.flotilla.shards.format.Envelope;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Origin;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.ShardState;
@@ -41,12 +41,13 @@ public final class EventTable {
 
     /** @param from empty for the first event, or else {@link Page#next} */
     public static byte[] query(byte[] from, int limit) {
-        return new Wire.Writer(Envelope.EVENTS).bytes(from).number(limit).toBytes();
+        return Opcode.EVENTS.writer().bytes(from).number(limit).toBytes();
     }
 
     /** As {@link #query}, for one key's events up to an arrival. */
     public static byte[] query(byte[] key, byte[] from, byte[] last, int limit) {
-        return new Wire.Writer(Envelope.EVENTS)
+        return Opcode.EVENTS
+                .writer()
                 .bytes(from)
                 .number(limit)
                 .key(key)
@@ -54,7 +55,7 @@ public final class EventTable {
                 .toBytes();
     }
 
-    /** Answers the query after {@link Envelope#EVENTS}. */
+    /** Answers the query after {@link Opcode#EVENTS}. */
     public static byte[] read(ReadView store, ShardState state, Wire.Reader in) {
         byte[] from = in.bytes();
         int limit = in.count();
@@ -63,7 +64,7 @@ public final class EventTable {
         }
         byte[] key = in.key();
         long hash = RowKeys.hash(key);
-        Wire.Writer rows = new Wire.Writer(Envelope.EVENTS);
+        Wire.Writer rows = Opcode.EVENTS.writer();
         int[] entries = {0};
         if (state.owns(hash)) {
             store.scan(
@@ -78,7 +79,7 @@ public final class EventTable {
 
     /** Reads the events of all keys. */
     public static byte[] read(ReadView store, ShardState state, byte[] from, int limit) {
-        Wire.Writer rows = new Wire.Writer(Envelope.EVENTS);
+        Wire.Writer rows = Opcode.EVENTS.writer();
         byte[][] next = {from};
         int[] entries = {0};
         store.scan(HiddenKeys.arrivalEntry(from), HiddenKeys.arrivalsEnd(), (entry, row) -> {
@@ -109,7 +110,7 @@ public final class EventTable {
     /** The command that deletes these events. It may be repeated, or arrive late. */
     public static byte[] deletion(List<byte[]> receipts) {
         ByteBuffer out = ByteBuffer.allocate(1 + receipts.size() * RECEIPT_BYTES);
-        out.put((byte) Envelope.DELIVERED);
+        out.put((byte) Opcode.DELIVERED.code());
         receipts.forEach(out::put);
         return out.array();
     }

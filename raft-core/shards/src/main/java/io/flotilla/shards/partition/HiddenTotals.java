@@ -51,6 +51,9 @@ public final class HiddenTotals {
 
     long lastTimerMs;
 
+    /** The rejected messages that did not return, because the rejection wrote something. Only format 4 counts them. */
+    public long handledRejections;
+
     public static HiddenTotals read(ReadView store) {
         return decode(store.get(HiddenKeys.totals()));
     }
@@ -79,6 +82,7 @@ public final class HiddenTotals {
                 totals.lastTimerTerm = in.number();
                 totals.lastTimerMs = in.number();
                 totals.usesMessages = in.flag();
+                totals.handledRejections = in.hasMore() ? in.number() : 0;
             }
         }
         return totals;
@@ -103,6 +107,9 @@ public final class HiddenTotals {
                     .number(lastTimerTerm)
                     .number(lastTimerMs)
                     .flag(usesMessages);
+        }
+        if (handledRejections > 0) {
+            out.number(handledRejections);
         }
         return out.toBytes();
     }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.shards.format.Delivery;
 import io.flotilla.shards.format.Delivery.Verdict;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Origin;
 import io.flotilla.shards.format.Receiver;
 import io.flotilla.shards.format.RowKeys;
@@ -64,12 +65,11 @@ public final class Inbox {
         this.released = ByteBuffer.allocate(attempt.items().size() * Integer.BYTES);
     }
 
-    public static Delivery.Answer apply(
-            PartitionUpdates updates, Scope scope, MeasuredWrites writes, Delivery attempt) {
+    public static Delivery.Answer apply(PartitionUpdates updates, Scope scope, Delivery attempt) {
         long startMs = updates.watch().nowMs();
         HiddenTotals before = HiddenTotals.read(scope.store);
-        boolean current = scope.state.isFormat3()
-                && attempt.group() == scope.group
+        boolean current = Opcode.DELIVER.isEnabledIn(scope.state)
+                && attempt.group() == scope.replica.group()
                 && attempt.repairs() == scope.repairs()
                 && scope.repairs() == scope.state.reconciledRepairs
                 && attempt.fence() <= before.fence
@@ -78,7 +78,7 @@ public final class Inbox {
         List<Verdict> verdicts = new ArrayList<>();
         for (Delivery.Item item : attempt.items()) {
             // A release writes little, and must not wait behind messages that fill every entry.
-            boolean fits = item.kind() == Delivery.Kind.RELEASE || writes.hasCapacity();
+            boolean fits = item.kind() == Delivery.Kind.RELEASE || scope.store.hasCapacity();
             verdicts.add(current && fits ? inbox.take(item) : Verdict.WAIT);
         }
         return new Delivery.Answer(
@@ -110,13 +110,14 @@ public final class Inbox {
             return Verdict.WAIT;
         }
         scope.nextRevision();
-        String refusal = item.kind() == Delivery.Kind.MESSAGE
+        Verdict verdict = item.kind() == Delivery.Kind.MESSAGE
                 ? updates.receive(scope, hash, item)
-                : "it cannot be decoded: " + new String(item.payload(), UTF_8);
-        if (refusal == null) {
+                : Verdict.refused("it cannot be decoded: " + new String(item.payload(), UTF_8));
+        if (!verdict.taken()) {
             waitingPairs.add(pairOf(item));
-            return Verdict.WAIT;
+            return verdict;
         }
+        String refusal = verdict.refusal();
         byte[] stored = refusal.substring(0, Math.min(refusal.length(), MAX_REASON_CHARS))
                 .getBytes(UTF_8);
         scope.hidden.add(row, stored);

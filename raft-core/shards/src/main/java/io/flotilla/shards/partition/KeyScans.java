@@ -4,9 +4,9 @@ import io.flotilla.FlotillaException;
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.shards.MatchPage;
 import io.flotilla.shards.PartitionMachine;
-import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.Failures;
 import io.flotilla.shards.format.FindQuery;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.ShardLimits;
 import io.flotilla.shards.format.ShardState;
@@ -43,7 +43,7 @@ public final class KeyScans {
             }
             next = prefix == null ? end : after(prefix);
         }
-        Wire.Writer out = new Wire.Writer(Envelope.LIST).bytes(next);
+        Wire.Writer out = Opcode.LIST.writer().bytes(next);
         keys.forEach(out::bytes);
         return out.toBytes();
     }
@@ -62,7 +62,7 @@ public final class KeyScans {
             Predicate<byte[]> readable,
             int maxBytes) {
         long endHash = state.owned.endOf(query.from());
-        Wire.Writer out = new Wire.Writer(Envelope.FIND);
+        Wire.Writer out = Opcode.FIND.writer();
         List<MatchPage.Failure> failures = new ArrayList<>();
         byte[] next = RowKeys.start(query.from());
         Matches matches = new Matches(store, query.term(), RowKeys.start(endHash));

@@ -1,6 +1,7 @@
 package io.flotilla.shards.partition;
 
 import io.flotilla.rocksdb.WriteView;
+import io.flotilla.shards.format.RowKeys;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -9,16 +10,28 @@ import org.jspecify.annotations.Nullable;
  * calls, so all replicas get the same. It decides what an entry does, so it must not change between releases.
  */
 public final class MeasuredWrites implements WriteView {
-    private static final int ROW_OVERHEAD_BYTES = 128;
+    /** Sees the size of each row that is written to a partition. */
+    public interface Listener {
+        void onWrite(long hash, long bytes);
+    }
+
+    static final int ROW_OVERHEAD_BYTES = 128;
 
     /** An entry is atomic, so its writes stay on the heap. After this many, the next entry continues. */
-    private static final long BYTES_PER_ENTRY = 1 << 20;
+    static final long BYTES_PER_ENTRY = 1 << 20;
 
     private final WriteView store;
+    private final Listener listener;
     private long bytes;
 
-    public MeasuredWrites(WriteView store) {
+    public MeasuredWrites(WriteView store, Listener listener) {
         this.store = store;
+        this.listener = listener;
+    }
+
+    /** Rises with each put and each delete. */
+    long bytes() {
+        return bytes;
     }
 
     /** Whether the entry may begin another timer or message. */
@@ -30,6 +43,9 @@ public final class MeasuredWrites implements WriteView {
     public void put(byte[] key, byte[] value) {
         store.put(key, value);
         bytes += (long) ROW_OVERHEAD_BYTES + key.length + value.length;
+        if (RowKeys.hasHash(key)) {
+            listener.onWrite(RowKeys.hashOf(key), (long) key.length + value.length);
+        }
     }
 
     @Override

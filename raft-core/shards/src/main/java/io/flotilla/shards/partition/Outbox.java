@@ -177,11 +177,11 @@ public final class Outbox {
      * Turns delivered messages into release records, and deletes released ones. A row that has moved meanwhile is
      * sent again by its new group.
      */
-    public static void settle(PartitionUpdates updates, Scope scope, MeasuredWrites writes, List<Settlement> all) {
+    public static void settle(PartitionUpdates updates, Scope scope, List<Settlement> all) {
         for (Settlement each : all) {
             byte[] row = each.row();
             // Only a refusal runs the application, which may fill the entry.
-            byte[] value = (each.refusal().isEmpty() || writes.hasCapacity())
+            byte[] value = (each.refusal().isEmpty() || scope.store.hasCapacity())
                             && RowKeys.hasHash(row)
                             && HiddenKeys.isHidden(row)
                             && scope.state.owns(RowKeys.hashOf(row))

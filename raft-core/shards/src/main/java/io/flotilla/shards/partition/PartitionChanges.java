@@ -15,6 +15,12 @@ import org.jspecify.annotations.Nullable;
 
 /** The {@link Partition} of one command or timer. */
 public final class PartitionChanges extends PartitionView.Writable implements Partition {
+    /**
+     * The exception of a call that was then given to {@link PartitionMachine#onFailure}.
+     *
+     * @param writtenBytes {@link MeasuredWrites#bytes} at that moment
+     */
+    record Rejection(Exception failure, long writtenBytes) {}
 
     private final Scope scope;
     private final long hash;
@@ -22,6 +28,7 @@ public final class PartitionChanges extends PartitionView.Writable implements Pa
     private final PartitionMachine application;
     private final byte @Nullable [] sender;
     private boolean mustWait;
+    private @Nullable Rejection rejection;
 
     /** @param sender null unless the call applies a message */
     PartitionChanges(PartitionMachine application, Scope scope, long hash, byte[] key, byte @Nullable [] sender) {
@@ -41,6 +48,58 @@ public final class PartitionChanges extends PartitionView.Writable implements Pa
         return mustWait;
     }
 
+    void onRejection(Exception failure) {
+        rejection = new Rejection(failure, scope.store.bytes());
+    }
+
+    @Nullable
+    Rejection rejection() {
+        return rejection;
+    }
+
+    /** Below format 4, a call must do what it does in release 0.9. */
+    @Override
+    long heapBytesPerCall() {
+        return scope.state.isFormat4() ? scope.replica.heapBytesPerCall() : Long.MAX_VALUE;
+    }
+
+    @Override
+    public void clear() {
+        HeapEstimate heap = new HeapEstimate(heapBytesPerCall());
+        Counts counts = count(heap);
+        if (!heap.fits()) {
+            throw new KeyTooLarge("the key has over " + (counts.timers + counts.terms + counts.rows)
+                    + " rows, timers and index terms, which is too many to clear in one call;"
+                    + " call clearSome() from further commands or timers until it returns true");
+        }
+        delete(counts);
+    }
+
+    @Override
+    public boolean clearSome() {
+        HeapEstimate heap =
+                new HeapEstimate(Math.min(MeasuredWrites.BYTES_PER_ENTRY, scope.replica.heapBytesPerCall()));
+        Counts counts = count(heap);
+        // A row with a huge name must not stop the progress.
+        delete(heap.fits() || !counts.equals(new Counts(0, 0, 0)) ? counts : new Counts(1, 1, 1));
+        return heap.fits();
+    }
+
+    private record Counts(int timers, int terms, int rows) {}
+
+    private Counts count(HeapEstimate heap) {
+        return new Counts(
+                countHidden(HiddenKeys.TIMER, heap),
+                countHidden(HiddenKeys.TERM, heap),
+                heap.add(scope.store, stored(new byte[0]), end(null), 1));
+    }
+
+    private void delete(Counts counts) {
+        deleteRange(new byte[0], null, counts.rows);
+        firstHidden(HiddenKeys.TIMER, counts.timers).forEach(row -> scope.hidden.remove(row.key(), row.value()));
+        firstHidden(HiddenKeys.TERM, counts.terms).forEach(row -> scope.hidden.remove(row.key(), row.value()));
+    }
+
     @Override
     public long revision() {
         return scope.revision();
@@ -58,7 +117,7 @@ public final class PartitionChanges extends PartitionView.Writable implements Pa
             throw new OutsideLimits("the delay of a timer must be 0 to " + MAX_DELAY.toDays() + " days, not " + delay);
         }
         // At least 1 ms, so that a timer which sets itself again waits for another entry.
-        long delayMs = Math.max(1, delay.plusNanos(999_999).toMillis() + scope.roundingMs);
+        long delayMs = Math.max(1, delay.plusNanos(999_999).toMillis() + scope.replica.roundingMs());
         byte[] value = new byte[Long.BYTES];
         HiddenKeys.setDeadline(value, scope.entry.timeMs() + delayMs);
         scope.hidden.remove(row);

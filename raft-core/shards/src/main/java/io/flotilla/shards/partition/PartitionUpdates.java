@@ -4,7 +4,9 @@ import io.flotilla.shards.PartitionCommand;
 import io.flotilla.shards.PartitionMachine;
 import io.flotilla.shards.ReturnedMessage;
 import io.flotilla.shards.format.Delivery;
+import io.flotilla.shards.format.Delivery.Verdict;
 import io.flotilla.shards.format.Envelope;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.statemachine.CommandFailedException;
 import io.flotilla.statemachine.DamagedStateException;
@@ -28,7 +30,7 @@ public record PartitionUpdates(PartitionMachine application, CallWatch watch) {
                     + ", but its group requires " + scope.entry.applicationVersion()
                     + "; deploy that build, and run flotilla require-version " + header.version()));
         }
-        if (header.isExtended() && !scope.state.hasFeatures()) {
+        if (header.isExtended() && !Opcode.EXTENDED.isEnabledIn(scope.state)) {
             return null; // a replica of release 0.7 could not apply it
         }
         if (header.requestId().length == 0) {
@@ -57,18 +59,34 @@ public record PartitionUpdates(PartitionMachine application, CallWatch watch) {
     }
 
     /**
-     * Applies a message as a command. Returns why it has broken a limit and was undone, null if it was undone and must
-     * wait, or else an empty string.
+     * Applies a message as a command. A message that the application rejects is refused, and so returns to its sender,
+     * unless the rejection has written something: the application may then have refunded it already.
      */
-    @Nullable
-    String receive(Scope scope, long hash, Delivery.Item message) {
+    Verdict receive(Scope scope, long hash, Delivery.Item message) {
         scope.hidden.setSavepoint();
         PartitionChanges partition = new PartitionChanges(application, scope, hash, message.to(), message.from());
         try {
-            return run(scope, partition, message.payload().clone(), message::payload) == null ? null : "";
+            if (run(scope, partition, message.payload().clone(), message::payload) == null) {
+                return Verdict.WAIT;
+            }
         } catch (OutsideLimits e) {
-            return String.valueOf(e.getMessage());
+            return Verdict.refused(String.valueOf(e.getMessage()));
         }
+        PartitionChanges.Rejection rejection = partition.rejection();
+        if (rejection == null) {
+            return Verdict.DONE;
+        }
+        // The exception's own text could differ between replicas.
+        String failure = rejection.failure().getClass().getName();
+        if (!scope.state.isFormat4()) {
+            watch.onUnreturned(message, failure, "not all servers run release 0.10 yet");
+        } else if (scope.store.bytes() > rejection.writtenBytes()) {
+            watch.onUnreturned(message, failure, "the rejection has changed or sent something");
+            scope.hidden.totals().handledRejections++;
+        } else {
+            return Verdict.refused("the receiver has rejected it, because of " + failure);
+        }
+        return Verdict.DONE;
     }
 
     /**
@@ -180,6 +198,7 @@ public record PartitionUpdates(PartitionMachine application, CallWatch watch) {
                 throw e;
             }
             scope.hidden.rollbackToSavepoint(); // throws if the storage has failed
+            partition.onRejection(e);
             return application.onFailure(
                     new PartitionCommand(partition.key(), original.get(), partition.revision(), version), e, partition);
         }

@@ -6,6 +6,7 @@ import io.flotilla.rocksdb.ReadView;
 import io.flotilla.rocksdb.WriteView;
 import io.flotilla.shards.PartitionReader;
 import io.flotilla.shards.format.RowKeys;
+import io.flotilla.shards.format.ShardLimits;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -57,9 +58,34 @@ public class PartitionView implements PartitionReader {
         return names(HiddenKeys.TERM);
     }
 
+    /** The most heap that one call may need to list or delete rows. */
+    long heapBytesPerCall() {
+        return ShardLimits.DEFAULT.heapBytesPerCall();
+    }
+
+    /** Returns how many of the first timers or terms fit into the estimate. */
+    final int countHidden(byte kind, HeapEstimate heap) {
+        byte[] start = hiddenStart(kind);
+        return heap.add(store, start, ReadView.prefixEnd(start), HeapEstimate.KEYS_PER_HIDDEN_ROW);
+    }
+
+    final List<Entry> firstHidden(byte kind, int limit) {
+        byte[] start = hiddenStart(kind);
+        return limit == 0 ? List.of() : store.scan(start, ReadView.prefixEnd(start), limit);
+    }
+
+    private byte[] hiddenStart(byte kind) {
+        return HiddenKeys.row(RowKeys.hashOf(prefix), key(), kind, new byte[0]);
+    }
+
     private List<String> names(byte kind) {
-        byte[] start = HiddenKeys.row(RowKeys.hashOf(prefix), key(), kind, new byte[0]);
-        return store.scan(start, ReadView.prefixEnd(start), Integer.MAX_VALUE).stream()
+        HeapEstimate heap = new HeapEstimate(heapBytesPerCall());
+        int count = countHidden(kind, heap);
+        if (!heap.fits()) {
+            throw new KeyTooLarge("the key has over " + count + (kind == HiddenKeys.TIMER ? " timers" : " index terms")
+                    + ", which is too many to list in one call; keep their names in rows, and scan those");
+        }
+        return firstHidden(kind, count).stream()
                 .map(row -> new String(HiddenKeys.name(row.key()), UTF_8))
                 .toList();
     }

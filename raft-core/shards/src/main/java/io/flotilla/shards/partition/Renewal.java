@@ -2,6 +2,7 @@ package io.flotilla.shards.partition;
 
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.shards.format.Envelope;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.Wire;
 import java.util.ArrayList;
@@ -37,7 +38,7 @@ public record Renewal(List<Id> ids, int allForSeconds) {
     }
 
     public byte[] encode() {
-        Wire.Writer out = new Wire.Writer(Envelope.RENEW).number(allForSeconds);
+        Wire.Writer out = Opcode.RENEW.writer().number(allForSeconds);
         ids.forEach(id -> out.key(id.key).key(id.requestId).number(id.retentionSeconds));
         return out.toBytes();
     }

@@ -1,6 +1,5 @@
 package io.flotilla.shards.partition;
 
-import io.flotilla.rocksdb.WriteView;
 import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.Origin;
 import io.flotilla.shards.format.ShardState;
@@ -10,34 +9,30 @@ import org.jspecify.annotations.Nullable;
 
 /** The log entry that is being applied. */
 public final class Scope {
-    final long group;
+    /**
+     * What all entries of a replica share.
+     *
+     * @param roundingMs by how much an entry's timestamp may be below the true group time
+     * @param heapBytesPerCall see {@link io.flotilla.shards.format.ShardLimits#heapBytesPerCall}
+     */
+    public record Replica(long group, int roundingMs, long heapBytesPerCall, Runnable onClockUse) {}
+
+    final Replica replica;
     final Command entry;
     /** The group's state before the entry. */
     final ShardState state;
 
-    final WriteView store;
+    final MeasuredWrites store;
     final HiddenRows hidden;
-    /** By how much the entry's timestamp may be below the true group time. */
-    final int roundingMs;
 
-    private final Runnable onClockUse;
     private int furtherRevisions;
 
-    public Scope(
-            long group,
-            Command entry,
-            ShardState state,
-            WriteView store,
-            HiddenRows hidden,
-            int roundingMs,
-            Runnable onClockUse) {
-        this.onClockUse = onClockUse;
-        this.group = group;
+    public Scope(Replica replica, Command entry, ShardState state, MeasuredWrites store, HiddenRows hidden) {
+        this.replica = replica;
         this.entry = entry;
         this.state = state;
         this.store = store;
         this.hidden = hidden;
-        this.roundingMs = roundingMs;
     }
 
     /** How many revisions the entry has used beside its own. The caller adds them to the stored offset. */
@@ -57,7 +52,7 @@ public final class Scope {
     /** Returns the wall clock at the entry's timestamp; null until the entry's leader has committed its clock. */
     @Nullable
     Instant now() {
-        onClockUse.run();
+        replica.onClockUse.run();
         return state.clock.number() > 0 && state.clock.term() == entry.term()
                 ? Instant.ofEpochMilli(entry.timeMs() + state.clock.offsetMs())
                 : null;
@@ -69,6 +64,6 @@ public final class Scope {
 
     /** Returns the id of a new event or message. */
     Origin nextOrigin() {
-        return new Origin(group, entry.term(), entry.index(), hidden.nextOrdinal(), state.epoch);
+        return new Origin(replica.group, entry.term(), entry.index(), hidden.nextOrdinal(), state.epoch);
     }
 }

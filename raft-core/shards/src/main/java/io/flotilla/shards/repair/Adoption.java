@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Enables the {@link Features} once all servers name the same: in the first group of a new service, and in each group
- * of an existing one that requires their version. It also tells whether all servers have format 3. One instance serves
+ * of an existing one that requires their version. It also tells whether all servers have a later format. One instance serves
  * all groups of a host. Thread safe.
  */
 public final class Adoption {
@@ -28,7 +28,7 @@ public final class Adoption {
     static final String SERVICE = "shards.features";
 
     private static final int FORMAT = 1;
-    public static final int STATE_FORMAT = 3;
+    public static final int STATE_FORMAT = ShardState.NEWEST_FORMAT;
     private static final long POLL_MS = 1_000;
     private static final Duration ASK = Duration.ofSeconds(2);
 
@@ -70,14 +70,14 @@ public final class Adoption {
                 });
     }
 
-    /** Fails unless every server that stays in the cluster has format 3. */
-    CompletableFuture<?> requireFormat3(NodeHost host) {
+    /** Fails unless every server that stays in the cluster has a format, 3 or 4. */
+    CompletableFuture<?> requireFormat(NodeHost host, int format) {
         return askAll(host).thenAccept(servers -> {
             for (Server server : servers) {
-                if (!server.answered || server.format < STATE_FORMAT) {
+                if (!server.answered || server.format < format) {
                     throw Failures.retryLater("server " + server.id
                             + (server.answered
-                                    ? " runs an earlier release than 0.9; upgrade it"
+                                    ? " runs an earlier release than " + (format == 3 ? "0.9" : "0.10") + "; upgrade it"
                                     : " does not answer; start it, or remove it"));
                 }
             }
@@ -101,6 +101,19 @@ public final class Adoption {
                 .thenCompose(any -> calls.step(group, new Step.Upgrade(state.move, draw(), history).encode()))
                 .thenApply(next -> {
                     if (!next.isFormat3()) {
+                        throw Failures.retryLater("group " + group + " has changed during its upgrade");
+                    }
+                    return next;
+                });
+    }
+
+    /** Keeps older hosts out of a group with format 3, and then turns on format 4. */
+    public static CompletableFuture<ShardState> raiseFormat(NodeHost host, ShardCalls calls, long group) {
+        return host.groups()
+                .enableShardFormat4(group, calls.timeout())
+                .thenCompose(any -> calls.step(group, new Step.RaiseFormat(4).encode()))
+                .thenApply(next -> {
+                    if (!next.isFormat4()) {
                         throw Failures.retryLater("group " + group + " has changed during its upgrade");
                     }
                     return next;

@@ -14,13 +14,15 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader task that enables one group's features when they are due, and then its format 3. One round runs at a time.
- * While it waits for a version or for the servers, it wakes no group.
+ * The leader task that enables one group's features when they are due, and then each later format. One round runs at a
+ * time. While it waits for a version or for the servers, it wakes no group.
  */
 public final class GroupUpgrade {
     private static final long POLL_MS = 1_000;
     /** Longer than the restart of a server. */
     private static final long WARN_AFTER_MS = 30_000;
+
+    private static final long FORMAT_BITS = GroupFeatures.SHARD_MESSAGES | GroupFeatures.SHARD_FORMAT_4;
 
     private record Wait(String reason, long sinceMs) {}
 
@@ -29,7 +31,7 @@ public final class GroupUpgrade {
     private final ShardScheduler scheduler;
 
     /** The highest state format that the group is known to have; 0 before the first read. It never falls. */
-    private int format;
+    private volatile int format;
 
     private volatile @Nullable Wait wait;
 
@@ -44,12 +46,12 @@ public final class GroupUpgrade {
         Features features = adoption.features();
         GroupFeatures recorded = host.info(group).membership().features();
         boolean due = features.isDueAt(recorded.applicationVersion());
-        if (features.equals(Features.OFF) || (format == 3 && recorded.supports(GroupFeatures.SHARD_MESSAGES))) {
+        if (features.equals(Features.OFF) || (format == 4 && recorded.supports(FORMAT_BITS))) {
             wait = null;
             return completedFuture(LeaderTask.IDLE);
         } else if (format >= 2) {
             return completedFuture(host)
-                    .thenCompose(any -> upgrade(host, calls))
+                    .thenCompose(any -> upgrade(host, calls, recorded))
                     .handle((done, failure) -> {
                         Wait before = wait;
                         wait = failure == null
@@ -57,7 +59,7 @@ public final class GroupUpgrade {
                                 : new Wait(
                                         Failures.describe(failure),
                                         before == null ? scheduler.nowMs() : before.sinceMs);
-                        return failure == null ? LeaderTask.IDLE : POLL_MS;
+                        return failure == null ? 0 : POLL_MS;
                     });
         } else if (format == 1 && features.adopted() && !due) {
             return completedFuture(POLL_MS);
@@ -71,30 +73,43 @@ public final class GroupUpgrade {
         });
     }
 
-    /** Why format 3 has been off for a long time; empty if it has not. */
+    /** Why a format has been off for a long time; empty if it has not. */
     public String warning() {
         Wait now = wait;
         return now == null || scheduler.nowMs() - now.sinceMs < WARN_AFTER_MS
                 ? ""
-                : "messages and consistent backups are not enabled, because " + now.reason;
+                : (format < 3
+                                ? "messages and consistent backups are not enabled"
+                                : "rejected messages do not return yet")
+                        + ", because " + now.reason;
     }
 
     public void stop() {
         wait = null;
     }
 
-    /** A restore keeps the format, but not the membership's record of it. */
-    private CompletableFuture<?> upgrade(NodeHost host, ShardCalls calls) {
-        if (format == 3) {
+    /** Does the next step. A restore keeps the format, but not the membership's record of it. */
+    private CompletableFuture<?> upgrade(NodeHost host, ShardCalls calls, GroupFeatures recorded) {
+        if (format >= 3 && !recorded.supports(GroupFeatures.SHARD_MESSAGES)) {
             return host.groups().enableShardMessages(group, calls.timeout());
+        } else if (format == 4) {
+            return host.groups().enableShardFormat4(group, calls.timeout());
+        } else if (format == 3) {
+            // Once the bit is recorded, a server that is down is no reason to wait.
+            CompletableFuture<?> supported = recorded.supports(GroupFeatures.SHARD_FORMAT_4)
+                    ? completedFuture(group)
+                    : adoption.requireFormat(host, 4);
+            return supported
+                    .thenCompose(any -> Adoption.raiseFormat(host, calls, group))
+                    .thenRun(() -> format = 4);
         }
-        return adoption.requireFormat3(host)
+        return adoption.requireFormat(host, 3)
                 .thenCompose(any -> calls.state(group))
                 .thenCompose(state -> state.isFormat3()
                         ? completedFuture(state)
                         : sharedHistory(calls)
                                 .thenCompose(history -> adoption.upgrade(host, calls, group, state, history)))
-                .thenRun(() -> format = 3);
+                .thenAccept(state -> format = state.format());
     }
 
     /** The oldest group draws the history, and the others copy it. */

@@ -249,10 +249,12 @@ public record Reconciliation(NodeHost host, ShardCalls calls, int requiredVersio
         ShardState state = Objects.requireNonNull(states.get(group));
         return state.isFormat3() || adoption.features().equals(Features.OFF)
                 ? completedFuture(group)
-                : adoption.requireFormat3(host)
+                : adoption.requireFormat(host, 3)
                         .thenCompose(any -> calls.state(group))
                         .thenCompose(now -> now.hasFeatures()
                                 ? adoption.upgrade(host, calls, group, state, adoption.draw())
+                                        .thenCompose(any -> adoption.requireFormat(host, 4))
+                                        .thenCompose(any -> Adoption.raiseFormat(host, calls, group))
                                 : completedFuture(now))
                         .thenApply(any -> group);
     }

@@ -5,7 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.ReplicaRole;
-import io.flotilla.shards.format.Envelope;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Wire;
 import java.time.Duration;
 import java.util.Collection;
@@ -60,7 +60,7 @@ public final class Tombstones {
             return false;
         }
         try {
-            host.staleRead(group, new byte[] {Envelope.STATE}); // without a replica, it fails at once and says why
+            host.staleRead(group, Opcode.STATE.toBytes()); // without a replica, it fails at once and says why
             return false;
         } catch (FlotillaException.GroupDestroyed e) {
             return true;

@@ -1,0 +1,111 @@
+package io.flotilla.shards;
+
+import static io.flotilla.shards.ShardStage.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.shards.Scripts.Script;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** Calls that would need heap in proportion to their key. The simulated hosts allow 200 KB for one call. */
+class LargeKeyTest extends ScriptedCluster {
+    private static final int TOO_MANY_ROWS = 2_000;
+
+    @Test
+    void clearOfTooManyRowsIsRefusedAndChangesNothing() {
+        cluster.bootstrap();
+        run("big", "put kept;rows " + TOO_MANY_ROWS);
+
+        assertThatThrownBy(() -> run("big", "put lost;clear"))
+                .hasCauseInstanceOf(FlotillaException.InvalidRequest.class)
+                .hasMessageContaining("clearSome()");
+        assertThat(read("big")).isEqualTo("kept");
+    }
+
+    @Test
+    void timerThatCannotClearWaitsAndStopsNoOtherKey() {
+        cluster.bootstrap();
+        run("big", "put kept;rows " + TOO_MANY_ROWS + ";timer clear,put_cleared 10");
+        cluster.stage.runFor(5_000);
+
+        assertThat(read("big")).isEqualTo("kept");
+        Workload.KEYS.forEach(key -> assertThat(run(key, "put 1")).isEqualTo("1"));
+
+        run("big", "trim " + TOO_MANY_ROWS);
+        cluster.stage.runFor(60_000);
+        assertThat(read("big")).isEqualTo("cleared");
+    }
+
+    @Test
+    void messageThatCannotClearReturns() {
+        cluster.bootstrap();
+        run("big", "rows " + TOO_MANY_ROWS);
+        run("a", "send big clear");
+        cluster.stage.runFor(5_000);
+
+        assertThat(backlog())
+                .singleElement()
+                .matches(item ->
+                        item.kind() == ShardItem.Kind.RETURNED && item.note().contains("clearSome()"));
+    }
+
+    @Test
+    void tooManyTermsCannotBeListedButCanBeClearedInSteps() {
+        cluster.bootstrap();
+        run("big", "terms " + TOO_MANY_ROWS);
+        assertThatThrownBy(() -> run("big", "list")).hasMessageContaining("too many to list");
+
+        run("big", "shrink");
+        cluster.stage.runFor(5_000);
+        assertThat(run("big", "list")).isEqualTo("[] []");
+        assertThat(total(ShardStatus.Hidden::bytes)).isZero();
+    }
+
+    @Test
+    void groupWithFormat3ClearsAnyKeyAsRelease09Does() {
+        cluster.stateFormat = 3;
+        cluster.bootstrap();
+        run("big", "put old;rows " + TOO_MANY_ROWS);
+
+        assertThat(run("big", "clear")).isEmpty();
+    }
+
+    @Test
+    void statusNamesALargeKeyAlsoAfterARestartUntilItHasShrunk() {
+        cluster.bootstrap();
+        run("small", "fill 90000");
+        run("big", "fill 110000");
+        cluster.stage.runFor(5_000);
+        List.copyOf(cluster.up()).forEach(cluster::crash);
+        ShardStage.HOSTS.forEach(cluster::start);
+        cluster.stage.runFor(15_000);
+
+        assertThat(status().warnings())
+                .containsExactly("1 keys have grown too large to move in a resize; shrink them: \"big\"");
+        assertThat(ShardStage.HOSTS.stream().flatMap(id -> cluster.service(id).health.warnings().stream()))
+                .singleElement()
+                .matches(line -> line.contains("too large to move") && !line.contains("big"));
+
+        run("big", "clear");
+        cluster.stage.runFor(25_000);
+        assertThat(status().warnings()).isEmpty();
+    }
+
+    @Test
+    void unitTestsHaveTheLimitOfAServer() {
+        InMemoryShards memory = InMemoryShards.of(new Scripts());
+        var shards = TypedShards.of(memory.shards(), Scripts.CODEC);
+        shards.propose("big", new Script("put old;rows 240000"), TIMEOUT).join();
+
+        CompletableFuture<String> cleared = shards.propose("big", new Script("clear"), TIMEOUT);
+        assertThatThrownBy(cleared::join).hasCauseInstanceOf(FlotillaException.InvalidRequest.class);
+
+        shards.propose("big", new Script("shrink"), TIMEOUT).join();
+        memory.advance(Duration.ofSeconds(1));
+        assertThat(shards.propose("big", new Script("clear"), TIMEOUT).join()).isEmpty();
+    }
+}
