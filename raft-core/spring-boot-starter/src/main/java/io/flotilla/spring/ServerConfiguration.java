@@ -53,7 +53,14 @@ final class ServerConfiguration {
                 .applicationVersion(properties.applicationVersion());
         sink.ifAvailable(service::sink);
         customizers.orderedStream().forEach(each -> each.customizeService(service));
-        return service.build();
+        ShardService built = service.build();
+        var unused = built.pauseEvents(); // until the EventLifecycle starts
+        return built;
+    }
+
+    @Bean
+    EventLifecycle flotillaEventLifecycle(ShardService service) {
+        return new EventLifecycle(service);
     }
 
     @Bean

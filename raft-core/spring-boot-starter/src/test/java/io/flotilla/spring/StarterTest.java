@@ -39,8 +39,10 @@ import org.springframework.boot.actuate.health.Status;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationContextInitializer;
+import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.event.EventListener;
 import org.springframework.context.support.GenericApplicationContext;
 
 /** The projects in {@code examples/compatibility} test both versions of Spring Boot, with a web server. */
@@ -137,6 +139,52 @@ class StarterTest {
             assertThat(status(client, "flotilla")).isEqualTo(Status.DOWN);
             assertThat(status(client, "flotillaLiveness")).isEqualTo(Status.UP);
         }
+    }
+
+    /** Its sink publishes to Spring. One bean emits an event while the context starts, and one while it closes. */
+    static final class Publishing {
+        final List<String> accepted = new CopyOnWriteArrayList<>();
+        final List<String> heard = new CopyOnWriteArrayList<>();
+
+        @Bean
+        Echo echo() {
+            return new Echo();
+        }
+
+        @Bean
+        EventSink sink(ApplicationEventPublisher spring) {
+            return EventSink.forEach(event -> {
+                spring.publishEvent(new Say(new String(event.payload(), UTF_8)));
+                accepted.add(new String(event.payload(), UTF_8));
+            });
+        }
+
+        @EventListener
+        void hear(Say event) {
+            heard.add(event.text());
+        }
+
+        @Bean
+        DisposableBean slowCaller(Shards shards) {
+            sayAndExpectNoDelivery(shards, "starting");
+            return () -> sayAndExpectNoDelivery(shards, "closing");
+        }
+
+        private void sayAndExpectNoDelivery(Shards shards, String text) {
+            say(shards, "key", text);
+            await().during(Duration.ofMillis(500)).until(() -> !accepted.contains(text));
+        }
+    }
+
+    @Test
+    void sinkIsCalledOnlyWhileTheContextRuns(@TempDir Path directory) {
+        Publishing beans;
+        try (var server = startServer(
+                directory, all -> all.registerBean(Publishing.class), "spring.main.lazy-initialization=false")) {
+            beans = server.getBean(Publishing.class);
+            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(beans.heard).containsExactly("starting"));
+        }
+        assertThat(beans.accepted).containsExactly("starting");
     }
 
     @Test
