@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
 
 /** A command that calls a running cluster. Options count first, then a named settings file, then the environment. */
 abstract class ClusterAction extends Action {
-    static final Duration SHORT = Duration.ofSeconds(10);
+    private static final Duration SHORT = Duration.ofSeconds(10);
     private static final Duration LONG = Duration.ofDays(1);
 
     @Option(
@@ -64,10 +64,13 @@ abstract class ClusterAction extends Action {
     @Nullable
     Duration timeout;
 
+    private long startNs;
+
     abstract int run(ClusterClient client) throws InterruptedException;
 
     @Override
     public final Integer call() throws InterruptedException {
+        startNs = System.nanoTime();
         ServerSettings server = settings.file == null ? null : settings.load();
         if (server != null && isGiven("--settings")) {
             dropVariables(server);
@@ -79,7 +82,9 @@ abstract class ClusterAction extends Action {
                         NettyTransport.factory(transport(server == null ? null : server.transport())))
                 .name(name)
                 .build();
-        try (ClusterClient client = ClusterClient.connect(config)) {
+        // Connecting can take 5 s, which a shorter timeout does not have.
+        try (ClusterClient client =
+                timeout().compareTo(SHORT) < 0 ? ClusterClient.open(config) : ClusterClient.connect(config)) {
             if (changesCluster()) {
                 progress("Cluster " + config.deployment()
                         + client.clusterId().map(id -> " (" + id + ")").orElse("") + " at "
@@ -98,9 +103,20 @@ abstract class ClusterAction extends Action {
         return Objects.requireNonNullElse(timeout, SHORT);
     }
 
+    /** The rest of {@link #timeout}, for a command whose calls share it. */
+    final Duration remaining() {
+        Duration left = timeout().minusNanos(System.nanoTime() - startNs);
+        return Duration.ofMillis(Math.max(1, left.toMillis()));
+    }
+
+    /** The timeout of a question that prepares or accompanies the command's work. */
+    final Duration shortTimeout() {
+        return timeout().compareTo(SHORT) < 0 ? timeout() : SHORT;
+    }
+
     /** The timeout of long work. It first checks that a server answers, so that a wrong address does not take a day. */
     final Duration longTimeout(ClusterAdmin admin) {
-        admin.status(SHORT);
+        admin.status(shortTimeout());
         return Objects.requireNonNullElse(timeout, LONG);
     }
 

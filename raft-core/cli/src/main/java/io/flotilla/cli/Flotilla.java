@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -61,7 +62,7 @@ import picocli.CommandLine.Option;
             "3:a quorum or data would be at risk; nothing was changed",
             "4:unreachable or unavailable; nothing was changed",
             "5:not allowed",
-            "6:the operation may continue; repeat the command to wait for it"
+            "6:the operation may continue; repeat the command to wait for it, but for propose, follow its advice"
         },
         footerHeading = "%nExamples:%n",
         footer = {
@@ -78,6 +79,22 @@ public final class Flotilla {
     static final int UNFINISHED = 6;
 
     private static final Pattern DURATION = Pattern.compile("([0-9]{1,6})(ms|s|m|h|)");
+
+    /** Java puts this character in place of the bytes of an argument that its locale cannot decode. */
+    private static final int UNDECODABLE = 0xFFFD;
+
+    /** The failures that a later attempt may not have. */
+    private static final List<Class<? extends FlotillaException>> TRANSIENT = List.of(
+            FlotillaException.NotLeader.class,
+            FlotillaException.NoLeader.class,
+            FlotillaException.Busy.class,
+            FlotillaException.DeadlineExceeded.class,
+            FlotillaException.LeadershipLost.class,
+            FlotillaException.Stopped.class,
+            FlotillaException.Unavailable.class,
+            FlotillaException.SessionExpired.class,
+            FlotillaException.MembershipChanged.class,
+            FlotillaException.ConfigChanged.class);
 
     @Option(
             names = {"-h", "--help"},
@@ -119,6 +136,14 @@ public final class Flotilla {
                 });
         line.getCommandSpec().version("flotilla " + ClusterServer.release());
         try {
+            for (int i = 0; i < arguments.length; i++) {
+                if (arguments[i].indexOf(UNDECODABLE) >= 0) {
+                    err.println(
+                            "error: Java could not decode argument " + (i + 1) + "; set LC_ALL=C.UTF-8 and write it in"
+                                    + " UTF-8, or write a key's bytes as \\xNN, and give a payload with --file");
+                    return USAGE;
+                }
+            }
             return line.execute(arguments);
         } finally {
             out.flush();
@@ -129,19 +154,14 @@ public final class Flotilla {
     private static int exitCode(Exception failure) {
         if (failure instanceof FlotillaException.PermissionDenied) {
             return DENIED;
-        } else if (failure instanceof FlotillaException.InvalidRequest) {
+        } else if (failure instanceof FlotillaException.InvalidRequest
+                || failure instanceof FlotillaException.PayloadTooBig) {
             return USAGE;
-        } else if (!(failure instanceof FlotillaException known)
-                || failure instanceof FlotillaException.BadDirectory
-                || failure instanceof FlotillaException.BadSnapshot
-                || failure instanceof FlotillaException.SnapshotFailed
-                || failure instanceof FlotillaException.UnknownGroup
-                || failure instanceof FlotillaException.GroupDestroyed
-                || failure instanceof FlotillaException.Unsupported) {
-            return PROBLEM;
-        } else {
+        } else if (failure instanceof FlotillaException known
+                && TRANSIENT.stream().anyMatch(type -> type.isInstance(known))) {
             return known.outcome() == Outcome.NOT_APPLIED ? UNAVAILABLE : UNFINISHED;
         }
+        return PROBLEM;
     }
 
     private static Path parsePath(String text) {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
 import io.flotilla.server.ClusterAdmin;
 import io.flotilla.shards.ShardInspector;
 import io.flotilla.shards.ShardItem;
@@ -15,6 +16,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -22,6 +25,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -108,9 +112,28 @@ final class KeyCommands {
     record Answer(
             @Nullable Long value,
             @Nullable String data,
-            @Nullable String base64) {}
+            @Nullable String base64,
+            @Nullable String requestId) {}
 
-    abstract static class Paged extends ShardCommands.OnShards {
+    /** All calls of such a command share its timeout. */
+    abstract static class OnKeys extends ShardCommands.OnShards {
+        /** A silent server delays the search for the map, so that search must leave time for the command itself. */
+        final Shards keys(ClusterClient client) {
+            try {
+                return shards(
+                        client,
+                        Duration.ofMillis(1
+                                + Math.min(
+                                                shortTimeout().toMillis(),
+                                                remaining().toMillis())
+                                        / 2));
+            } catch (FlotillaException.DeadlineExceeded | FlotillaException.Unavailable e) {
+                return Shards.of(client);
+            }
+        }
+    }
+
+    abstract static class Paged extends OnKeys {
         @Option(
                 names = "--limit",
                 paramLabel = "N",
@@ -122,7 +145,7 @@ final class KeyCommands {
         String from;
 
         final ShardInspector inspector(ClusterClient client) {
-            shards(client);
+            keys(client);
             return ShardInspector.of(client, ShardScheduler.SYSTEM);
         }
 
@@ -147,7 +170,7 @@ final class KeyCommands {
             }
             byte[] bytes = Bytes.unescape(routingKey);
             ShardInspector.Contents page = await(inspector(client)
-                    .key(bytes, from == null ? null : HexFormat.of().parseHex(from), limit, timeout()));
+                    .key(bytes, from == null ? null : HexFormat.of().parseHex(from), limit, remaining()));
             Map<String, Long> counts = new LinkedHashMap<>();
             page.counts().forEach((kind, count) -> counts.put(nameOf(kind), count));
             byte[] next = page.next();
@@ -177,7 +200,7 @@ final class KeyCommands {
         }
 
         private List<String> serversOf(ClusterClient client, long group) {
-            return ClusterAdmin.of(client).group(group, timeout()).stream()
+            return ClusterAdmin.of(client).group(group, remaining()).stream()
                     .flatMap(status -> status.replicas().stream()
                             .map(each -> each.server() + (each.server().equals(status.leader()) ? " (leader)" : "")))
                     .toList();
@@ -206,7 +229,7 @@ final class KeyCommands {
                 return skip(inspector(client), skip);
             }
             ShardInspector.Backlog backlog =
-                    await(inspector(client).backlog(from == null ? null : parse(from), limit, timeout()));
+                    await(inspector(client).backlog(from == null ? null : parse(from), limit, remaining()));
             Map<Long, byte[]> next = backlog.next();
             EventsReport report = new EventsReport(
                     backlog.items().stream()
@@ -233,7 +256,7 @@ final class KeyCommands {
         }
 
         private int skip(ShardInspector inspector, String id) {
-            ShardInspector.Found found = await(inspector.find(id, timeout()));
+            ShardInspector.Found found = await(inspector.find(id, remaining()));
             Line line = Line.of(found.group(), found.item());
             String what = line.kind + " " + id + " of key " + line.key;
             if (!force) {
@@ -245,7 +268,7 @@ final class KeyCommands {
                                         : ""));
             }
             progress("Skipping " + what + ": " + line.data); // the answer may be lost
-            if (!await(inspector.skip(found, timeout()))) {
+            if (!await(inspector.skip(found, remaining()))) {
                 throw new FlotillaException.InvalidRequest(
                         what + " was delivered or has moved meanwhile; see flotilla events");
             }
@@ -267,7 +290,7 @@ final class KeyCommands {
         }
     }
 
-    abstract static class Call extends ShardCommands.OnShards {
+    abstract static class Call extends OnKeys {
         @Parameters(index = "0", paramLabel = "KEY", description = KEY)
         String routingKey = "";
 
@@ -297,11 +320,12 @@ final class KeyCommands {
             }
         }
 
-        final int show(@Nullable Long value, byte @Nullable [] data) {
+        final int show(@Nullable Long value, byte @Nullable [] data, @Nullable String requestId) {
             Answer answer = new Answer(
                     value,
                     data == null ? null : Bytes.escape(data),
-                    data == null ? null : Base64.getEncoder().encodeToString(data));
+                    data == null ? null : Base64.getEncoder().encodeToString(data),
+                    requestId);
             print(
                     answer,
                     answer.data != null
@@ -315,13 +339,19 @@ final class KeyCommands {
     static final class Read extends Call {
         @Override
         int run(ClusterClient client) {
-            return show(null, await(shards(client).read(Bytes.unescape(routingKey), payload(client), timeout())));
+            return show(null, await(keys(client).read(Bytes.unescape(routingKey), payload(client), remaining())), null);
         }
     }
 
     @Command(name = "propose", description = "Apply a command to a key, and print the result.")
     static final class Propose extends Call {
-        @Option(names = "--request-id", paramLabel = "ID", description = "Makes the call safe to repeat.")
+        /** An operator needs longer to repeat a call than a program does. */
+        private static final Duration RETENTION = Duration.ofDays(1);
+
+        @Option(
+                names = "--request-id",
+                paramLabel = "ID",
+                description = "Makes the call safe to repeat for a day (default: a new id).")
         @Nullable
         String requestId;
 
@@ -332,13 +362,55 @@ final class KeyCommands {
 
         @Override
         int run(ClusterClient client) {
-            Shards shards = shards(client);
             byte[] to = Bytes.unescape(routingKey);
-            Result result = await(
-                    requestId == null
-                            ? shards.propose(to, payload(client), timeout())
-                            : shards.propose(to, requestId, payload(client), timeout()));
-            return show(result.value(), result.data());
+            byte[] payload = payload(client);
+            Shards shards = keys(client).withRetention(RETENTION);
+            if (requestId != null) {
+                return propose(shards, to, requestId, payload);
+            }
+            String generated = UUID.randomUUID().toString();
+            progress("Request id " + generated); // the tool may be killed before it prints anything else
+            try {
+                return propose(shards, to, generated, payload);
+            } catch (FlotillaException.Unsupported | FlotillaException.PermissionDenied e) {
+                // A service without request ids answers the first, and a server of release 0.7 the second.
+                if (e.outcome() != Outcome.NOT_APPLIED) {
+                    throw e;
+                }
+                progress("The service has refused that, so the command is sent without a request id.");
+                return propose(shards, to, null, payload);
+            }
+        }
+
+        private int propose(Shards shards, byte[] to, @Nullable String id, byte[] payload) {
+            try {
+                Result result = await(
+                        id == null
+                                ? shards.propose(to, payload, remaining())
+                                : shards.propose(to, id, payload, remaining()));
+                return show(result.value(), result.data(), id);
+            } catch (FlotillaException e) {
+                if (e.outcome() == Outcome.APPLIED) {
+                    progress("The command was applied. Do not send it again.");
+                } else if (e.outcome() == Outcome.UNKNOWN && id == null) {
+                    progress(
+                            "The command may have been applied, and a repetition could apply it twice. Read the key first.");
+                } else if (e.outcome() == Outcome.UNKNOWN) {
+                    progress(
+                            "The command may have been applied. To get its result without applying it twice, run this within a day:");
+                    progress("  " + repetition(id));
+                }
+                throw e;
+            }
+        }
+
+        private String repetition(String id) {
+            List<String> words =
+                    new ArrayList<>(spec.root().commandLine().getParseResult().originalArgs());
+            if (requestId == null) {
+                words.add(words.indexOf(spec.name()) + 1, "--request-id=" + id);
+            }
+            return "flotilla " + ShellWords.join(words);
         }
     }
 

@@ -37,7 +37,7 @@ final class OpenReserveCommand extends ClusterAction {
         Duration open = close ? Duration.ZERO : duration;
         List<String> changed = new ArrayList<>();
         List<String> missed = new ArrayList<>();
-        for (ClusterStatus.Server server : admin.status(SHORT).servers()) {
+        for (ClusterStatus.Server server : admin.status(shortTimeout()).servers()) {
             (server.up() && change(admin, server.id(), open, changed.isEmpty()) ? changed : missed).add(server.id());
         }
         print(

@@ -45,7 +45,7 @@ final class ReplicaCommands {
             List<Long> all = new ArrayList<>(ids.isEmpty() ? known.keySet() : ids);
             SortedMap<Long, String> problems = check(admin, all, known);
             // Without a quorum, the list lacks the groups that only such servers have.
-            List<String> down = admin.status(SHORT).servers().stream()
+            List<String> down = admin.status(shortTimeout()).servers().stream()
                     .filter(server -> ids.isEmpty() && !server.up())
                     .map(ClusterStatus.Server::id)
                     .toList();
@@ -69,9 +69,9 @@ final class ReplicaCommands {
             return problems.isEmpty() && down.isEmpty() ? 0 : Flotilla.PROBLEM;
         }
 
-        private static SortedMap<Long, GroupStatus> groups(ClusterAdmin admin) {
+        private SortedMap<Long, GroupStatus> groups(ClusterAdmin admin) {
             SortedMap<Long, GroupStatus> known = new TreeMap<>();
-            admin.groups(SHORT).forEach(group -> known.put(group.id(), group));
+            admin.groups(shortTimeout()).forEach(group -> known.put(group.id(), group));
             return known;
         }
 
@@ -176,7 +176,7 @@ final class ReplicaCommands {
             ClusterAdmin admin = ClusterAdmin.of(client);
             List<String> servers = only != null
                     ? List.of(only)
-                    : admin.status(SHORT).servers().stream()
+                    : admin.status(shortTimeout()).servers().stream()
                             .filter(ClusterStatus.Server::up)
                             .map(ClusterStatus.Server::id)
                             .toList();

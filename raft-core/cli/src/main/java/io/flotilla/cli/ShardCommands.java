@@ -31,8 +31,12 @@ final class ShardCommands {
 
     abstract static class OnShards extends ClusterAction {
         final Shards shards(ClusterClient client) {
-            ClusterAdmin admin = ClusterAdmin.of(client);
-            if (admin.group(Shards.MAP_GROUP, SHORT).isEmpty()) {
+            return shards(client, shortTimeout());
+        }
+
+        /** @param wait how long it may look for the map, in order to give a service without shards a clear error */
+        final Shards shards(ClusterClient client, Duration wait) {
+            if (ClusterAdmin.of(client).group(Shards.MAP_GROUP, wait).isEmpty()) {
                 throw new FlotillaException.Unsupported(
                         "no server that answers knows the map of the shards; a sharded service runs on ShardServer");
             }
@@ -171,7 +175,7 @@ final class ShardCommands {
             CompletableFuture<ShardStatus> resize = shards.resize(groups, longTimeout(ClusterAdmin.of(client)));
             String shown = "";
             while (!endsWithin(resize, Duration.ofSeconds(1))) {
-                String line = await(shards.status(SHORT)
+                String line = await(shards.status(shortTimeout())
                         .handle((status, failure) -> failure == null
                                 ? summary(status)
                                         + status.problems().stream()

@@ -28,10 +28,15 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The commands that look inside keys, against a real server. */
@@ -55,6 +60,8 @@ class KeyToolTest {
         }
     }
 
+    private final CompletableFuture<Boolean> gate = new CompletableFuture<>();
+    private final AtomicInteger applied = new AtomicInteger();
     private Map<String, String> environment = Map.of();
 
     @Test
@@ -69,19 +76,85 @@ class KeyToolTest {
                         }
                     }))
                     .build();
-            cluster.replicas = 1;
-            cluster.adjust = builder -> builder.groups(0).extension(new ShardServer(service, (request, key) -> {}));
-            StoppedServer.bootstrap(cluster.settings("a").build());
-            cluster.start(cluster.settings("a").build());
-            cluster.server("a").ready(TIMEOUT).join();
-            environment = Map.of("FLOTILLA_DEPLOYMENT", "notes", "FLOTILLA_SEEDS", cluster.address("a"));
-            run(0, "status", "--wait", "--timeout=1m");
+            start(cluster, "notes", service);
             try {
                 check(root);
             } finally {
                 cluster.stop("a");
             }
         }
+    }
+
+    @Test
+    void commandThatProposePrintsAfterATimeoutAppliesOnce(@TempDir Path root) throws Exception {
+        String text = "it's \"$HOME\" \\ `id`\n\u001b\u00fc";
+        withGate(root, stores -> ShardService.builder(stores, Gated::new).build(), () -> {
+            String output = run(Flotilla.UNFINISHED, "propose", "--timeout=3s", "--", "-k", text);
+            gate.complete(true);
+            String command = output.lines()
+                    .filter(line -> line.startsWith("  flotilla "))
+                    .findFirst()
+                    .orElseThrow();
+            Process shell =
+                    new ProcessBuilder("bash", "-c", "flotilla() { printf '%s\\0' \"$@\"; };" + command).start();
+            String[] arguments = new String(shell.getInputStream().readAllBytes(), UTF_8).split("\0", 0);
+
+            assertThat(arguments).endsWith("-k", text);
+            assertThat(run(0, arguments)).contains("with the value 1.");
+            assertThat(run(0, "propose", "k", "next", "--json")).contains("\"value\": 2", "\"requestId\"");
+            assertThat(run(Flotilla.PROBLEM, "read", "k", "any")).contains("no queries");
+            assertThat(run(Flotilla.USAGE, "propose", "k", "x".repeat(2 << 20))).contains("bytes");
+            assertThat(run(Flotilla.USAGE, "propose", "m\ufffd\ufffdller", "x")).contains("LC_ALL");
+        });
+    }
+
+    @Test
+    @SuppressWarnings("deprecation") // only this constructor makes a service without request ids
+    void proposeWarnsAgainstARepetitionIfTheServiceHasNoRequestIds(@TempDir Path root) throws Exception {
+        withGate(root, stores -> new ShardService(stores, Gated::new, 1), () -> {
+            assertThat(run(Flotilla.UNFINISHED, "propose", "k", "x", "--timeout=3s"))
+                    .contains("could apply it twice")
+                    .doesNotContain("--request-id");
+            gate.complete(true);
+            assertThat(run(0, "propose", "k", "x")).contains("with the value 2.");
+        });
+    }
+
+    /** Counts all commands, each of which waits for the gate. */
+    private final class Gated implements PartitionMachine {
+        @Override
+        public Result update(PartitionCommand command, WriteView view) {
+            gate.join();
+            return Result.of(applied.incrementAndGet());
+        }
+
+        @Override
+        public byte[] lookup(byte[] query, ReadView partition) {
+            throw new IllegalStateException("it has no queries");
+        }
+    }
+
+    private void withGate(Path root, Function<RocksDbStores, ShardService> services, Executable test) throws Exception {
+        try (TestCluster cluster = new TestCluster(root, "gated", "a");
+                RocksDbStores stores = new RocksDbStores(root.resolve("state"), 16 << 20)) {
+            start(cluster, "gated", services.apply(stores));
+            try {
+                Assertions.assertAll(test);
+            } finally {
+                gate.complete(true);
+                cluster.stop("a");
+            }
+        }
+    }
+
+    private void start(TestCluster cluster, String deployment, ShardService service) {
+        cluster.replicas = 1;
+        cluster.adjust = builder -> builder.groups(0).extension(new ShardServer(service, (request, key) -> {}));
+        StoppedServer.bootstrap(cluster.settings("a").build());
+        cluster.start(cluster.settings("a").build());
+        cluster.server("a").ready(TIMEOUT).join();
+        environment = Map.of("FLOTILLA_DEPLOYMENT", deployment, "FLOTILLA_SEEDS", cluster.address("a"));
+        run(0, "status", "--wait", "--timeout=1m");
     }
 
     private void check(Path root) throws IOException {
