@@ -39,6 +39,19 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has a problem"
           remedy: flotilla status gives the reason and the remedy.
+      - alert: FlotillaReplicasDiffer
+        expr: flotilla_server_differing_groups > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has found replicas whose states differ"
+          remedy: flotilla status names the groups and the servers. Fix the cause, and run flotilla rebuild.
+      - alert: FlotillaClockWrong
+        expr: abs(flotilla_server_clock_offset_seconds) > 5
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "the clock of {{ $labels.instance }} differs from those of the other servers"
+          remedy: Synchronize the clocks, for example with NTP.
       - alert: FlotillaWarning
         expr: flotilla_server_warnings > 0
         for: 1h

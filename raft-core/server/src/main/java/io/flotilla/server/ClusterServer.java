@@ -24,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,12 +69,13 @@ public final class ClusterServer implements AutoCloseable {
             int firstGroups,
             List<String> warnings,
             @Nullable Monitor monitor,
-            List<ServerMeters> registries) {
+            List<ServerMeters> registries,
+            LongSupplier wallClockMs) {
         this.monitor = monitor;
         this.registries = List.copyOf(registries);
         this.parts = parts;
         this.agent = new ServerAgent(parts, firstGroups);
-        this.health = new ServerHealth(parts, agent, warnings);
+        this.health = new ServerHealth(parts, agent, warnings, wallClockMs);
         this.admin = new AdminServer(parts, agent, health);
     }
 
@@ -149,7 +151,7 @@ public final class ClusterServer implements AutoCloseable {
     }
 
     /**
-     * The version of Flotilla, such as "0.9.0".
+     * The version of Flotilla, such as "0.10.0".
      *
      * @since 0.8
      */
@@ -309,6 +311,9 @@ public final class ClusterServer implements AutoCloseable {
 
     /** Collects what a server runs. Give all servers of a cluster the same. */
     public static final class Builder {
+        /** Only tests change it. */
+        LongSupplier wallClockMs = System::currentTimeMillis;
+
         private final ServerSettings settings;
         private final ReplicaResolver replicas;
         private final List<ServerExtension> extensions = new ArrayList<>();
@@ -462,7 +467,8 @@ public final class ClusterServer implements AutoCloseable {
                         groups,
                         warnings,
                         monitor,
-                        registries);
+                        registries,
+                        wallClockMs);
                 server.start(layers, meters);
                 return server;
             } catch (RuntimeException | Error e) {

@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,6 +27,8 @@ final class ServerHealth {
     private static final String SEE_THE_LOG = "the server's log has the details";
 
     final StoppedGroups stopped;
+    final ReplicaAudit audit;
+    final ClockWatch clocks;
     private final ServerParts server;
     private final ServerAgent agent;
     private final List<String> startWarnings;
@@ -34,20 +37,27 @@ final class ServerHealth {
     private Set<String> seen = Set.of();
     private final Set<String> logged = new HashSet<>();
 
-    ServerHealth(ServerParts server, ServerAgent agent, List<String> startWarnings) {
+    ServerHealth(ServerParts server, ServerAgent agent, List<String> startWarnings, LongSupplier wallClockMs) {
         this.server = server;
         this.stopped = new StoppedGroups(server.host(), server.systemGroups().keySet(), AdminCall.FAILURES.name());
+        this.audit = new ReplicaAudit(server);
+        this.clocks = new ClockWatch(server, wallClockMs);
         this.agent = agent;
         this.startWarnings = List.copyOf(startWarnings);
         this.logger = Executors.newSingleThreadScheduledExecutor(task -> server.newThread("health", task));
     }
 
     void start() {
+        audit.start();
+        clocks.register();
+        var unusedClocks =
+                logger.scheduleWithFixedDelay(clocks::refresh, 1, ClockWatch.INTERVAL_SECONDS, TimeUnit.SECONDS);
         var ignored = logger.scheduleWithFixedDelay(stopped::refresh, 0, 1, TimeUnit.SECONDS);
         var unused = logger.scheduleWithFixedDelay(this::logChanges, 0, LOG_INTERVAL_SECONDS, TimeUnit.SECONDS);
     }
 
     void close() {
+        audit.close();
         logger.shutdownNow();
     }
 
@@ -57,6 +67,8 @@ final class ServerHealth {
         List<String> problems = new ArrayList<>(agent.problems());
         problems.addAll(server.extensions().problems());
         problems.addAll(host.problems());
+        problems.addAll(audit.problems());
+        problems.addAll(clocks.problems());
         String outdated = server.identity().failure();
         if (outdated != null) {
             problems = List.of("this server serves nothing: " + outdated); // it causes all the others

@@ -68,6 +68,14 @@ final class ServerMeters implements Meters, AutoCloseable {
                 "Warnings that flotilla status lists for this server",
                 () -> source.warnings().size());
         gauge(
+                "flotilla.server.differing.groups",
+                "Groups in which this server has found replicas that differ",
+                source.audit::differingGroups);
+        gauge(
+                "flotilla.server.clock.offset.seconds",
+                "By how much this server's wall clock is ahead of the median of all servers",
+                source.clocks::offsetSeconds);
+        gauge(
                 "flotilla.log.free.bytes",
                 "Free space on the log's disk",
                 () -> server.settings().directory().toFile().getUsableSpace());

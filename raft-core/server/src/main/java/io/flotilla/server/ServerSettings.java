@@ -54,6 +54,7 @@ public final class ServerSettings {
     private final @Nullable String monitorAddress;
     private final @Nullable Duration electionTimeout;
     private final @Nullable Duration replaceAfter;
+    private final Duration checkInterval;
     private final @Nullable Long logBudgetBytes;
     private final String zone;
     private final List<String> doubts;
@@ -77,6 +78,7 @@ public final class ServerSettings {
         this.monitorAddress = values.monitorAddress;
         this.electionTimeout = values.electionTimeout;
         this.replaceAfter = values.replaceAfter;
+        this.checkInterval = values.checkInterval;
         this.logBudgetBytes = values.logBudgetBytes;
         this.zone = values.zone;
         this.doubts = values.doubts;
@@ -207,6 +209,15 @@ public final class ServerSettings {
     }
 
     /**
+     * The value of {@link Builder#checkInterval}.
+     *
+     * @since 0.10
+     */
+    public Duration checkInterval() {
+        return checkInterval;
+    }
+
+    /**
      * The value of {@link Builder#logBudgetBytes}, if it is set.
      *
      * @since 0.8
@@ -302,6 +313,7 @@ public final class ServerSettings {
         private @Nullable String monitorAddress;
         private @Nullable Duration electionTimeout;
         private @Nullable Duration replaceAfter;
+        private Duration checkInterval = Duration.ofDays(1);
         private @Nullable Long logBudgetBytes;
         private String zone = "";
         private List<String> doubts = List.of();
@@ -417,6 +429,17 @@ public final class ServerSettings {
         }
 
         /**
+         * {@code check.interval}: how often the server compares the replicas of each changed group that it leads; 1 s
+         * to 365 days, or zero for never. The default is one day.
+         *
+         * @since 0.10
+         */
+        public Builder checkInterval(Duration time) {
+            checkInterval = Objects.requireNonNull(time, "time");
+            return this;
+        }
+
+        /**
          * {@code log.budget.bytes}: how much applied log the server keeps. The default is 1 GiB plus the size of its
          * states. It overrides {@link io.flotilla.config.EngineConfig#logBudgetBytes}.
          *
@@ -472,6 +495,9 @@ public final class ServerSettings {
                     && !replaceAfter.isZero()
                     && !isWithin(replaceAfter, Duration.ofSeconds(1), Duration.ofDays(365))) {
                 problems.add("replace.after must be 0 or within 1s..365d, not " + replaceAfter);
+            }
+            if (!checkInterval.isZero() && !isWithin(checkInterval, Duration.ofSeconds(1), Duration.ofDays(365))) {
+                problems.add("check.interval must be 0 or within 1s..365d, not " + checkInterval);
             }
             try {
                 var unused = EngineConfig.DEFAULT.withLogBudgetBytes(Objects.requireNonNullElse(logBudgetBytes, 0L));

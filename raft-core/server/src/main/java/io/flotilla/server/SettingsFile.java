@@ -48,11 +48,12 @@ final class SettingsFile {
             "monitor.listen",
             "election.timeout",
             "replace.after",
+            "check.interval",
             "log.budget.bytes");
 
-    /** An application of release 0.7 may use the variables of these for itself. */
-    private static final List<String> SINCE_08 =
-            List.of("bootstrap", "monitor.listen", "election.timeout", "replace.after", "log.budget.bytes");
+    /** An application of an earlier release may use the variables of these for itself. */
+    private static final List<String> SINCE_08 = List.of(
+            "bootstrap", "monitor.listen", "election.timeout", "replace.after", "check.interval", "log.budget.bytes");
 
     private static final String VARIABLE = "the variable ";
 
@@ -215,6 +216,7 @@ final class SettingsFile {
         ifSet("monitor.listen", value -> settings.monitorAddress(value.text()));
         ifSet("election.timeout", value -> settings.electionTimeout(value.duration()));
         ifSet("replace.after", value -> settings.replaceAfter(value.duration()));
+        ifSet("check.interval", value -> settings.checkInterval(value.duration()));
         ifSet("log.budget.bytes", value -> settings.logBudgetBytes(value.bytes()));
         ifSet("replicas", value -> settings.replicas(value.number()));
         ifSet("zone", value -> settings.zone(value.text()));

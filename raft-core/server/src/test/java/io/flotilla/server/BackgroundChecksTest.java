@@ -1,0 +1,115 @@
+package io.flotilla.server;
+
+import static io.flotilla.server.TestCluster.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Servers compare their replicas and their clocks without an operator. */
+class BackgroundChecksTest {
+    private static final List<String> IDS = List.of("a", "b", "c");
+    private static final long DAY_MS = Duration.ofDays(1).toMillis();
+
+    @Test
+    void eachGroupIsDueOnceInAnIntervalAndTheGroupsAreSpread() {
+        long hourMs = DAY_MS / 24;
+        assertThat(LongStream.range(0, 24)
+                        .map(hour -> LongStream.rangeClosed(1, 2_400)
+                                .filter(group -> ReplicaAudit.isDue(group, DAY_MS, hour * hourMs, (hour + 1) * hourMs))
+                                .count()))
+                .allMatch(groups -> groups > 50 && groups < 150)
+                .satisfies(hours -> assertThat(
+                                hours.stream().mapToLong(Long::longValue).sum())
+                        .isEqualTo(2_400));
+        assertThat(ReplicaAudit.isDue(1, DAY_MS, 3 * DAY_MS, 0))
+                .as("the clock goes back")
+                .isFalse();
+    }
+
+    @Test
+    @Tag("long")
+    void differenceIsAProblemAlsoAfterARestartUntilTheReplicaIsRebuilt(@TempDir Path root) {
+        try (TestCluster cluster = new TestCluster(root, "audit", "a", "b", "c")) {
+            IDS.forEach(id -> start(cluster, id, Duration.ofSeconds(1)));
+            cluster.awaitSettled();
+            cluster.write(2);
+            // An idle group is checked once, and then gets no further marker.
+            await().during(Duration.ofSeconds(3)).atMost(TIMEOUT).until(() -> lastIndex(cluster, 2), new Unchanged());
+            assertThat(problems(cluster)).isEmpty();
+
+            cluster.miscounting.add("c");
+            cluster.write(1);
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(problems(cluster))
+                            .anyMatch(line -> line.contains("group 1 differ") && line.contains("the state of c.")));
+            assertThat(cluster.admin().status(TIMEOUT).isHealthy()).isFalse();
+
+            for (String id : IDS) {
+                if (cluster.server(id).health().problems().toString().contains("differ")) {
+                    cluster.stop(id);
+                    start(cluster, id, Duration.ofSeconds(1));
+                    assertThat(cluster.server(id).health().problems()).anyMatch(line -> line.contains("differ"));
+                }
+            }
+            cluster.miscounting.clear();
+            cluster.admin().rebuild("c", OptionalLong.of(1), TIMEOUT, line -> {});
+            cluster.awaitSettled();
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void onlyTheServerWithTheWrongClockHasAProblemUntilItIsCorrected(@TempDir Path root) {
+        AtomicLong errorMs = new AtomicLong(-DAY_MS);
+        try (TestCluster cluster = new TestCluster(root, "clocks", "a", "b", "c")) {
+            List.of("a", "b").forEach(cluster::start);
+            cluster.adjust = builder -> builder.wallClockMs = () -> System.currentTimeMillis() + errorMs.get();
+            cluster.start("c");
+
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(problems(cluster))
+                            .singleElement()
+                            .asString()
+                            .startsWith("c: this server's clock is 86400 s behind that of a, b"));
+
+            errorMs.set(0);
+            cluster.awaitSettled();
+        }
+    }
+
+    /** True if the value equals the one before it. */
+    private static final class Unchanged implements Predicate<Long> {
+        private long last = -1;
+
+        @Override
+        public boolean test(Long value) {
+            boolean same = value == last;
+            last = value;
+            return same;
+        }
+    }
+
+    private static long lastIndex(TestCluster cluster, long group) {
+        return cluster.server("a").host().info(group).lastIndex();
+    }
+
+    private static void start(TestCluster cluster, String id, Duration interval) {
+        cluster.start(cluster.settings(id).checkInterval(interval).build());
+    }
+
+    private static List<String> problems(TestCluster cluster) {
+        return cluster.running().stream()
+                .flatMap(id -> cluster.server(id).health().problems().stream().map(line -> id + ": " + line))
+                .toList();
+    }
+}
