@@ -217,6 +217,23 @@ class FeatureFormatsTest {
                 .isEqualTo(format.value);
     }
 
+    /** An earlier release refuses a membership with a byte more than it expects. */
+    @Test
+    void eachShardFormatAddsAByteToTheMembership() {
+        long supported = membership().features().supported();
+        int length = MembershipCodec.encode(membership()).length;
+        for (long bit : new long[] {GroupFeatures.SHARD_MESSAGES, GroupFeatures.SHARD_FORMAT_4}) {
+            supported |= bit;
+            Membership guarded = membership().withFeatures(new GroupFeatures(supported, 800, true));
+            byte[] bytes = MembershipCodec.encode(guarded);
+
+            assertThat(bytes).hasSize(++length);
+            assertThat(MembershipCodec.decode(bytes)).isEqualTo(guarded);
+            assertThatThrownBy(() -> MembershipCodec.decode(Arrays.copyOf(bytes, bytes.length - 1)))
+                    .isInstanceOf(CorruptRecordException.class);
+        }
+    }
+
     @ParameterizedTest
     @MethodSource("formats")
     void missingAndSurplusBytesAreRejected(Format format) {
@@ -333,7 +350,7 @@ class FeatureFormatsTest {
 
     @Test
     void applicationVersionIsInTheUpperHalfOfTheFeatures() {
-        assertThat(Handshake.groupFeatures(258)).isEqualTo(0x0000_0102_04c4_cf00L);
+        assertThat(Handshake.groupFeatures(258)).isEqualTo(0x0000_0102_0cc4_cf00L);
         assertThat(Handshake.applicationVersion(0x8000_0102_ffff_ffffL)).isEqualTo(258);
     }
 

@@ -95,21 +95,22 @@ public final class GroupUpgrade {
         } else if (format == 4) {
             return host.groups().enableShardFormat4(group, calls.timeout());
         } else if (format == 3) {
-            // Once the bit is recorded, a server that is down is no reason to wait.
-            CompletableFuture<?> supported = recorded.supports(GroupFeatures.SHARD_FORMAT_4)
-                    ? completedFuture(group)
-                    : adoption.requireFormat(host, 4);
-            return supported
+            return supported(host, recorded.supports(GroupFeatures.SHARD_FORMAT_4), 4)
                     .thenCompose(any -> Adoption.raiseFormat(host, calls, group))
                     .thenRun(() -> format = 4);
         }
-        return adoption.requireFormat(host, 3)
+        return supported(host, recorded.supports(GroupFeatures.SHARD_MESSAGES), 3)
                 .thenCompose(any -> calls.state(group))
                 .thenCompose(state -> state.isFormat3()
                         ? completedFuture(state)
                         : sharedHistory(calls)
                                 .thenCompose(history -> adoption.upgrade(host, calls, group, state, history)))
                 .thenAccept(state -> format = state.format());
+    }
+
+    /** Once the membership has recorded a format, a server that is down is no reason to wait. */
+    private CompletableFuture<?> supported(NodeHost host, boolean recorded, int next) {
+        return recorded ? completedFuture(group) : adoption.requireFormat(host, next);
     }
 
     /** The oldest group draws the history, and the others copy it. */
