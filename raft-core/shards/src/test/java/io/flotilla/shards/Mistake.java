@@ -51,7 +51,7 @@ enum Mistake {
     /** A source still owns what it has given. */
     GIVE_KEEPS_OWNERSHIP("one owner", 1),
     /** A repaired group keeps the hashes that another has won. */
-    RESOLVE_KEEPS_OWNERSHIP("one owner", 8),
+    RESOLVE_KEEPS_OWNERSHIP("one owner", 2),
     /** A group answers queries for keys that it does not own. */
     READS_IGNORE_OWNERSHIP("linearizable from the start", 4),
     /** A repaired group answers queries before it is reconciled. */
@@ -87,7 +87,7 @@ enum Mistake {
     TAKE_SKIPS_TERM_ENTRIES(LookupTables.INVARIANT, 1),
 
     /** A message does not move with its sender. */
-    TAKE_DROPS_MESSAGES(Bank.IN_ORDER, 2),
+    TAKE_DROPS_MESSAGES(Bank.IN_ORDER, 3),
 
     /** A message gets a new id when it moves, so its release misses the receipt. */
     TAKE_RENAMES_MESSAGES(Bank.NO_IDS_LEFT, 6),
