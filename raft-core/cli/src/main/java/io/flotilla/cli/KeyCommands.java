@@ -395,7 +395,7 @@ final class KeyCommands {
                 } else if (e.outcome() == Outcome.UNKNOWN && id == null) {
                     progress(
                             "The command may have been applied, and a repetition could apply it twice. Read the key first.");
-                } else if (e.outcome() == Outcome.UNKNOWN) {
+                } else if (e.outcome() == Outcome.UNKNOWN && id != null) {
                     progress(
                             "The command may have been applied. To get its result without applying it twice, run this within a day:");
                     progress("  " + repetition(id));

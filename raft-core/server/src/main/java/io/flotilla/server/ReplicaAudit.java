@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -149,7 +150,7 @@ final class ReplicaAudit {
             LOG.info(
                     "the replicas of group {} were not compared: {}",
                     group,
-                    Await.unwrap(e.getCause()).getMessage());
+                    Await.unwrap(e).getMessage());
         }
         store();
     }
@@ -160,7 +161,7 @@ final class ReplicaAudit {
         if (!report.divergent().isEmpty()) {
             differences.put(group, report.divergent());
         } else if (report.hashes().size() > report.failures().size()
-                && known.stream().noneMatch(report.failures()::containsKey)) {
+                && Collections.disjoint(known, report.failures().keySet())) {
             differences.remove(group);
         }
         if (report.failures().isEmpty()) {

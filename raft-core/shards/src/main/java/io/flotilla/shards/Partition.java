@@ -116,8 +116,8 @@ public interface Partition extends PartitionReader, WriteView {
     /**
      * Deletes all rows, timers and index terms. Request ids, and events and messages that are pending, stay.
      *
-     * <p>One call may delete about 200,000 small rows; the limit is 32 MiB, where a row counts as its key and 128 bytes,
-     * and a timer or a term three times as much. Beyond that it deletes nothing, and throws {@link
+     * <p>One call may delete about 200,000 small rows; the limit is 32 MiB, where a row counts as its key and 128
+     * bytes, and a timer or a term three times as much. Beyond that it deletes nothing, and throws {@link
      * IllegalArgumentException}. A timer that does not handle this is undone, and runs again after a minute. Use {@link
      * #clearSome} for a key that can grow so large.
      *
@@ -150,9 +150,9 @@ public interface Partition extends PartitionReader, WriteView {
 
     /**
      * Sends a command to a key, which may be this one. It applies exactly once, after this call's changes, and after
-     * all earlier messages from this key to that one. Its result is dropped. If it is rejected or invalid, it returns to
-     * {@link PartitionMachine#onUndeliverable}. Until all servers run release 0.9, a command or timer that sends one is
-     * undone, and waits. If a member of its group runs release 0.8, the replica is quarantined instead, so send only
+     * all earlier messages from this key to that one. Its result is dropped. If it is rejected or invalid, it returns
+     * to {@link PartitionMachine#onUndeliverable}. Until all servers run release 0.9, a command or timer that sends one
+     * is undone, and waits. If a member of its group runs release 0.8, the replica is quarantined instead, so send only
      * from a new application version.
      *
      * @param to 1 to {@value Shards#MAX_KEY_BYTES} bytes

@@ -45,8 +45,8 @@ public interface PartitionMachine {
      * <p>Return only for exceptions that every replica throws alike, or the replicas diverge. For the same reason, a
      * fix that lets such a command succeed needs a new application version.
      *
-     * <p>For a message, the result is dropped, and the message returns to its sender's {@link #onUndeliverable}. It does
-     * not return if this call writes, emits or sends anything, because that may be a refund.
+     * <p>For a message, the result is dropped, and the message returns to its sender's {@link #onUndeliverable}. It
+     * does not return if this call writes, emits or sends anything, because that may be a refund.
      *
      * @throws Exception to quarantine the replica until its next start, as the default does
      * @since 0.8

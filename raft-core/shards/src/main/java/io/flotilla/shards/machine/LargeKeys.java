@@ -79,7 +79,7 @@ public final class LargeKeys {
         bytesUntilSample -= bytes;
         if (bytesUntilSample < 0) {
             // A fixed interval could always skip the same key of a periodic load.
-            int mean = Math.max(1, limits.partitionBytes() / SAMPLES_PER_LIMIT);
+            long mean = Math.max(1, limits.partitionBytes() / SAMPLES_PER_LIMIT);
             bytesUntilSample = mean / 2 + Math.floorMod(scheduler.random(), mean);
             remember(hash);
             task.wake();

@@ -92,10 +92,11 @@ public record MapMachine(LeaderTask task, IntSupplier repairs) implements RocksD
         } catch (Wire.Malformed e) {
             return Result.of(Envelope.error(String.valueOf(e.getMessage())));
         }
-        if (next == null) {
-            return Result.of(Envelope.refusal());
-        }
-        next.version = map.version + 1;
+        return next == null ? Result.of(Envelope.refusal()) : save(next, map.version + 1, store);
+    }
+
+    private Result save(ShardMap next, long version, WriteView store) {
+        next.version = version;
         byte[] encoded = next.encode();
         store.put(RowKeys.state(), encoded);
         task.wake();

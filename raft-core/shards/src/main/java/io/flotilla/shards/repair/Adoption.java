@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Enables the {@link Features} once all servers name the same: in the first group of a new service, and in each group
- * of an existing one that requires their version. It also tells whether all servers have a later format. One instance serves
- * all groups of a host. Thread safe.
+ * of an existing one that requires their version. It also tells whether all servers have a later format. One instance
+ * serves all groups of a host. Thread safe.
  */
 public final class Adoption {
     /** Answers a format byte, the version that the server names, and since 0.9 its newest state format. */
