@@ -97,6 +97,9 @@ public record Handshake(
     /** Feature: reports on each accepted connection that bytes arrive, and expects that on each dialled one. */
     public static final long PROGRESS_REPORTS = 1L << 28;
 
+    /** Feature: tells an initial member which groups it has, with the {@link HostMessage.Bootstrap} messages. */
+    public static final long BOOTSTRAP_CHECKS = 1L << 29;
+
     /** Feature: keeps a cluster id. A client also accepts a further handshake when the server's id changes. */
     public static final long CLUSTER_IDS = 1L << 30;
 

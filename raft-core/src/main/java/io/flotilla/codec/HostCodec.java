@@ -32,7 +32,8 @@ import org.agrona.DirectBuffer;
  * lagging, u8 blocked}, kind 19 {@link HostMessage.Leaving} {@code i64 processIncarnation}, kind 20
  * {@link HostMessage.BadLinks} three lists, each {@code u8 count, name hostId × count}, kind 21 {@link
  * HostMessage.Referral} {@code name hostId, string address}, kind 22 {@link HostMessage.StateDisk} {@code i64
- * freeBytes, i64 reserveBytes, u8 isReserveOpen}. Written by {@link FrameWriter}.
+ * freeBytes, i64 reserveBytes, u8 isReserveOpen}, kinds 23 to 26 as in {@link BootstrapCodec}. Written by {@link
+ * FrameWriter}.
  */
 public final class HostCodec {
     private static final int PINNED = 1;
@@ -127,6 +128,10 @@ public final class HostCodec {
                 case BAD_LINKS -> sink.accept(readBadLinks(body));
                 case REFERRAL -> sink.accept(readReferral(body));
                 case STATE_DISK -> sink.accept(readStateDisk(readAll(body, STATE_DISK_LENGTH)));
+                case BootstrapCodec.GROUP_LIST_QUERY,
+                        BootstrapCodec.GROUP_LIST,
+                        BootstrapCodec.QUERY,
+                        BootstrapCodec.ANSWER -> sink.accept(BootstrapCodec.read(records.kind(), body));
                 default -> skipped++;
             }
         }
@@ -272,6 +277,9 @@ public final class HostCodec {
         if (message instanceof HostMessage.InitialMemberAnswer answer) {
             return RecordWalker.HEADER_LENGTH + InitialMemberCodec.length(answer);
         }
+        if (message instanceof HostMessage.Bootstrap bootstrap) {
+            return RecordWalker.HEADER_LENGTH + BootstrapCodec.length(bootstrap);
+        }
         int body = message instanceof StoreAt ? STORE_POINT_LENGTH : Long.BYTES;
         return RecordWalker.HEADER_LENGTH + (message instanceof RemovalQuery ? REMOVAL_QUERY_LENGTH : body);
     }
@@ -380,6 +388,8 @@ public final class HostCodec {
             frame.appendString(referral.hostId(), Limits.MAX_NAME_BYTES);
             frame.appendString(referral.address(), Limits.MAX_NAME_BYTES);
             return REFERRAL;
+        } else if (message instanceof HostMessage.Bootstrap bootstrap) {
+            return BootstrapCodec.append(frame, bootstrap);
         }
         throw new AssertionError("no encoding for message type " + message.getClass());
     }

@@ -188,4 +188,44 @@ public sealed interface HostMessage {
             DELETED
         }
     }
+
+    /** A message of {@link Handshake#BOOTSTRAP_CHECKS}. */
+    sealed interface Bootstrap extends HostMessage {}
+
+    /** Asks for a {@link GroupList}, once the receiver has persisted the sender's {@code store}. */
+    record GroupListQuery(long store) implements Bootstrap {}
+
+    /** As {@link Pinned}, with the sender's groups of which the receiver is not known to be an initial member. */
+    record GroupList(long store, GroupIdRanges groups) implements Bootstrap {}
+
+    /**
+     * Asks what the receiver has of groups that the sender is about to bootstrap.
+     *
+     * @param worker the sender's step worker
+     */
+    record BootstrapQuery(int worker, long id, List<Group> groups) implements Bootstrap {
+        /** The longest answer to this many fits in a frame. */
+        public static final int MAX_GROUPS = 512;
+
+        public record Group(long groupId, long groupUid) {}
+    }
+
+    /**
+     * Answers a {@link BootstrapQuery}, and repeats its worker and id.
+     *
+     * @param groups the sender's replicas of those groups that have another uid, or have run
+     */
+    record BootstrapAnswer(int worker, long id, List<Known> groups) implements Bootstrap {
+        /**
+         * @param hasRun whether the replica's log shows that its group has had a leader
+         * @param members the group's voters, as text for an error; empty if the uid is the one asked about
+         */
+        public record Known(long groupId, long groupUid, boolean hasRun, String members) {
+            static final int MAX_TEXT_BYTES = 1024;
+
+            public Known {
+                members = Text.truncate(Text.printable(members), MAX_TEXT_BYTES);
+            }
+        }
+    }
 }

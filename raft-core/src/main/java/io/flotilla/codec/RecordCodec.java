@@ -57,6 +57,7 @@ import org.agrona.concurrent.UnsafeBuffer;
  *                      i32 graceCount, i64 graceEndMs
  *          18 Rebuild    i64 groupUid, u8 role (1 voter, 2 learner, 3 witness), then the fields of Settings
  *          19 Directory  i64 groupId, i64 replicaId, string hostDirectory, string root
+ *          21 PeerGroups name hostId, {@link GroupIdRanges}
  * </pre>
  */
 public final class RecordCodec {
@@ -87,6 +88,7 @@ public final class RecordCodec {
     private static final int REBUILD = 18;
     private static final int DIRECTORY = 19;
     private static final int READING = 20;
+    private static final int PEER_GROUPS = 21;
     private static final int MAX_PATH_BYTES = 16 << 10;
 
     private static final List<MemberRole> ROLES = List.of(MemberRole.VOTER, MemberRole.LEARNER, MemberRole.WITNESS);
@@ -163,6 +165,10 @@ public final class RecordCodec {
             body.appendLong(stored.report().opening());
             body.appendLong(stored.report().features());
             return FEATURE_REPORT;
+        } else if (value instanceof StoredRecord.PeerGroupsRecord peer) {
+            body.appendString(peer.hostId(), Limits.MAX_NAME_BYTES);
+            peer.groups().appendTo(body);
+            return PEER_GROUPS;
         }
         return putReplicaRecord(body, value);
     }
@@ -240,6 +246,12 @@ public final class RecordCodec {
         body.appendLong(reading.groupUid());
         body.appendLong(reading.replicaId());
         body.appendLong(reading.unreadIndex());
+    }
+
+    private static StoredRecord readOpening(PayloadReader body) throws BadFrameException {
+        StoredRecord opening = new OpeningRecord(body.readStorePoint());
+        body.requireEnd();
+        return opening;
     }
 
     private static StoredRecord readReading(PayloadReader body) throws BadFrameException {
@@ -489,15 +501,13 @@ public final class RecordCodec {
             case REBUILD -> readRebuild(body);
             case DIRECTORY -> readDirectory(body);
             case READING -> readReading(body);
+            case PEER_GROUPS ->
+                new StoredRecord.PeerGroupsRecord(body.readName(Limits.MAX_NAME_BYTES), GroupIdRanges.read(body));
             case SETTINGS -> readSettings(body);
             case RETAINED_LOG -> readRetainedLog(body);
             case MEMBERSHIPS -> readMemberships(body, buffer);
             case SNAPSHOT -> readSnapshot(body);
-            case OPENING -> {
-                OpeningRecord opening = new OpeningRecord(body.readStorePoint());
-                body.requireEnd();
-                yield opening;
-            }
+            case OPENING -> readOpening(body);
             case SEEN -> {
                 SeenRecord seen = new SeenRecord(readName(body), body.readStorePoint());
                 body.requireEnd();

@@ -103,7 +103,6 @@ public final class Engine {
     private final List<AgentRunner.Running> storeRuns = new ArrayList<>();
     private final PeerRecords peerRecords;
     private final InboundDispatcher dispatcher;
-    private final RefusedHosts refused = new RefusedHosts();
 
     private final Clock clock;
 
@@ -384,8 +383,12 @@ public final class Engine {
         return links;
     }
 
+    GroupEvents events() {
+        return context.events();
+    }
+
     public RefusedHosts refusedHosts() {
-        return refused;
+        return incarnations.refused();
     }
 
     public Clock clock() {
@@ -412,6 +415,7 @@ public final class Engine {
                         | Handshake.LAG_REPORTS
                         | Handshake.MEMBER_NOTICES
                         | Handshake.RESERVE_PROPOSALS
+                        | Handshake.BOOTSTRAP_CHECKS
                 : 0;
     }
 

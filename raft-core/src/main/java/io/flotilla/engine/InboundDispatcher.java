@@ -134,8 +134,9 @@ final class InboundDispatcher implements TransportListener {
         refuseClientOfEarlierStore(remote);
         records.makeRoomFor(hostId);
         engine.rollbackDetector().validateHandshake(remote, expectedHostId != null);
-        engine.refusedHosts().onAccepted(hostId, remote.storeIncarnation());
         records.onHandshake(remote);
+        // Only now, so that a membership change finds either the refusal or the new store.
+        engine.refusedHosts().onAccepted(hostId, remote.storeIncarnation());
         engine.links().silences(hostId).onProcess(remote.processIncarnation());
         engine.links().onHandshake(hostId, (remote.features() & engine.recentFeatures() & Handshake.FLOW_CONTROL) != 0);
         if (expectedHostId == null) {
@@ -351,7 +352,26 @@ final class InboundDispatcher implements TransportListener {
             workers.of(answer.groupId()).post(new WorkerEvent.MemberAnswered(answer, from));
         } else if (message instanceof HostMessage.LeaderLookupResponse at) {
             workers.of(at.groupId()).post(new WorkerEvent.LeaderReported(at, from));
+        } else if (message instanceof HostMessage.Bootstrap bootstrap) {
+            onBootstrapMessage(from, bootstrap);
         }
+    }
+
+    private void onBootstrapMessage(String from, HostMessage.Bootstrap message) {
+        if (message instanceof HostMessage.GroupList list) {
+            records.recordPinnedBy(from, list.store(), list.groups());
+        } else if (message instanceof HostMessage.GroupListQuery query) {
+            postWhenOpen(0, new WorkerEvent.GroupListQueried(query.store(), from));
+        } else if (message instanceof HostMessage.BootstrapQuery query) {
+            postWhenOpen(query.worker() % workers.count(), new WorkerEvent.BootstrapQueried(query, from));
+        } else if (message instanceof HostMessage.BootstrapAnswer answer && answer.worker() < workers.count()) {
+            workers.get(answer.worker()).post(new WorkerEvent.BootstrapAnswered(answer, from));
+        }
+    }
+
+    /** Until the host has read its records, it would answer that it has no groups. */
+    private void postWhenOpen(int worker, WorkerEvent query) {
+        engine.events().whenOpen(() -> workers.get(worker).post(query));
     }
 
     @Override

@@ -22,6 +22,7 @@ record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
         } else if (event instanceof WorkerEvent.ResponsesLost lost) {
             parts.router.onResponsesLost(lost.hostId());
             parts.server.onDisconnected(lost.hostId());
+            parts.bootstrapChecks.onConnected(lost.hostId());
         } else if (event instanceof WorkerEvent.Connected connected) {
             onConnected(connected.hostId());
         } else if (event instanceof WorkerEvent.ConflictReported other) {
@@ -44,6 +45,12 @@ record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
             parts.memberStarts.onAnswer(answered.answer(), answered.fromHost());
         } else if (event instanceof WorkerEvent.PinsChanged) {
             parts.lifecycle.onPinsChanged();
+        } else if (event instanceof WorkerEvent.GroupListQueried queried) {
+            parts.memberChecks.onGroupListQuery(queried.store(), queried.fromHost());
+        } else if (event instanceof WorkerEvent.BootstrapQueried queried) {
+            parts.memberChecks.onBootstrapQuery(queried.query(), queried.fromHost());
+        } else if (event instanceof WorkerEvent.BootstrapAnswered answered) {
+            parts.bootstrapQueries.onAnswer(answered.answer(), answered.fromHost());
         }
     }
 
@@ -60,6 +67,7 @@ record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
             if (pin != null && connection.connected()) {
                 parts.outbound.probe(host);
                 parts.outbound.send(host, new HostMessage.Pinned(pin));
+                requestGroupList(host);
             }
         });
         for (HostMessage.PeerFeatures report : peers.reports().all()) {
@@ -105,13 +113,21 @@ record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
         parts.groups.leaders().recordStores(peers);
         parts.hibernation.onReachable(host);
         parts.referrals.onConnected();
+        parts.bootstrapChecks.onConnected(host);
         parts.outbound.probe(host);
         Long pin = peers.durablePin(host);
         if (pin != null && parts.number == 0) {
             parts.outbound.send(host, new HostMessage.Pinned(pin));
+            requestGroupList(host);
             peers.reports().all().stream()
                     .filter(report -> !report.hostId().equals(host))
                     .forEach(report -> parts.outbound.send(host, report));
+        }
+    }
+
+    private void requestGroupList(String host) {
+        if (peers.awaitsGroupList(host)) {
+            parts.outbound.send(host, new HostMessage.GroupListQuery(peers.ownStore()));
         }
     }
 }

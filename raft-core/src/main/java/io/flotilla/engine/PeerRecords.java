@@ -1,5 +1,6 @@
 package io.flotilla.engine;
 
+import io.flotilla.codec.GroupIdRanges;
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.codec.RecordCodec;
@@ -120,12 +121,24 @@ record PeerRecords(
     }
 
     /**
-     * Records that a peer has persisted this host's store incarnation. Replicas that wait for that peer start once the
-     * record is durable.
+     * Called when a peer has persisted a store incarnation of this host. A peer that can list its groups must do so
+     * first, because it may be down by the time this host bootstraps one of them.
      */
     void onPinnedBy(String hostId, long incarnation) {
         incarnations.onKnownBy(hostId, incarnation);
+        if (incarnations.awaitsGroupList(hostId)) {
+            workers.get(0).post(new WorkerEvent.SendHostMessage(hostId, new HostMessage.GroupListQuery(incarnation)));
+        } else {
+            recordPinnedBy(hostId, incarnation, GroupIdRanges.of(List.of()));
+        }
+    }
+
+    /** Persists both facts, the groups first. Replicas that wait for that peer continue once they are durable. */
+    void recordPinnedBy(String hostId, long incarnation, GroupIdRanges groups) {
         if (incarnations.beginPinnedBy(hostId, incarnation)) {
+            if (!groups.bounds().isEmpty()) {
+                workers.saveRecord(incarnations.peerGroups().put(hostId, groups), () -> {});
+            }
             save(RecordKeys.pinnedByKey(hostId), new StoredRecord.PinnedByRecord(hostId, incarnation), () -> {
                 incarnations.onPinnedByDurable(hostId, incarnation);
                 rollbackDetector.checkForSplitBrain();

@@ -55,6 +55,7 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers, FrameDelivery frames) i
         }
         parts.outbound.removeObsoleteWaiters();
         parts.memberStarts.runHousekeeping();
+        parts.bootstrapChecks.runHousekeeping();
         parts.snapshotScheduler.onThreadFreed();
         parts.snapshotSender.runHousekeeping();
         parts.snapshotScheduler.transferWatch().runHousekeeping();

@@ -139,6 +139,7 @@ public final class StepWorker implements EngineAgent {
         groups.process();
         parts.userCode.flush();
         work += drainControls(CONTROLS_PER_ITERATION) + parts.timerEntries.run(nowNs) + drainRequests();
+        parts.bootstrapChecks.run();
         work += timers.run(periodic, groups);
         groups.process();
         work += parts.outbound.serveWaiters();

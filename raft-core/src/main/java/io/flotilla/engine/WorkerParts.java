@@ -3,7 +3,9 @@ package io.flotilla.engine;
 import io.flotilla.FlotillaException;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.hibernation.Hibernation;
+import io.flotilla.engine.lifecycle.BootstrapChecks;
 import io.flotilla.engine.lifecycle.BootstrapConflicts;
+import io.flotilla.engine.lifecycle.BootstrapQueries;
 import io.flotilla.engine.lifecycle.Drainer;
 import io.flotilla.engine.lifecycle.InitialMemberChecks;
 import io.flotilla.engine.lifecycle.InitialMemberStarts;
@@ -67,6 +69,8 @@ final class WorkerParts {
     final Hibernation hibernation;
     final InitialMemberChecks memberChecks;
     final InitialMemberStarts memberStarts;
+    final BootstrapQueries bootstrapQueries;
+    final BootstrapChecks bootstrapChecks;
     final BootstrapConflicts conflicts;
     final RemovalProbe removalProbe;
     final RecordWrites records;
@@ -92,8 +96,9 @@ final class WorkerParts {
         userCode = new CallbackExecutor(
                 context.completions(), context.applyPool(), context.callbackPool(), config.applyWithStep());
         RoutingContext routing = context.routing();
-        router = new RequestRouter(
-                number, context.random().nextLong(), routing, groups, starting, timers, inbox, outbound, userCode);
+        long firstRequestId = context.random().nextLong();
+        router =
+                new RequestRouter(number, firstRequestId, routing, groups, starting, timers, inbox, outbound, userCode);
         server = new PeerRequestServer(routing, router, groups, timers, inbox, outbound, userCode);
         snapshotSender = new SnapshotSender(context.transfers(), inbox, timers, groups, outbound);
         snapshotScheduler =
@@ -129,6 +134,13 @@ final class WorkerParts {
         memberChecks = new InitialMemberChecks(groups, context.incarnations(), context.events(), outbound);
         memberStarts =
                 new InitialMemberStarts(lifecycle, deletion, context.peers(), context.events(), timers, outbound);
+        bootstrapQueries = new BootstrapQueries(number, firstRequestId, context.peers(), timers, outbound);
+        bootstrapChecks = new BootstrapChecks(
+                lifecycle,
+                starting,
+                memberStarts,
+                bootstrapQueries,
+                context.incarnations().peerGroups());
         conflicts = new BootstrapConflicts(groups, lifecycle, timers, outbound);
         removalProbe = new RemovalProbe(context.transport(), groups, outbound);
         records = new RecordWrites(writes, services);

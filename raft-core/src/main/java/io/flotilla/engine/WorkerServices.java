@@ -240,6 +240,11 @@ final class WorkerServices implements ReplicaServices {
     }
 
     @Override
+    public boolean isStoreRefused(String hostId) {
+        return context.incarnations().refused().hasNewStore(hostId);
+    }
+
+    @Override
     public KnownStores stores(RaftNode raft, Membership membership) {
         return context.peers().stores(raft, membership);
     }

@@ -2,12 +2,14 @@ package io.flotilla.host;
 
 import io.flotilla.codec.GroupUid;
 import io.flotilla.codec.HostMessage;
+import io.flotilla.codec.HostMessage.BootstrapAnswer.Known;
 import io.flotilla.codec.StoredRecord.GroupRecord;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.engine.worker.Invitation;
 import io.flotilla.host.calls.HostCallRouter;
 import io.flotilla.host.replicas.LocalReplicas;
+import io.flotilla.host.replicas.RecordedProgress;
 import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.host.replicas.ReplicaJoins;
 import io.flotilla.host.replicas.ReplicaLifecycle;
@@ -17,6 +19,8 @@ import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.GroupCallRequest;
 import io.flotilla.snapshot.SnapshotMeter;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -117,8 +121,52 @@ public final class HostEvents implements GroupEvents {
         if (ReplicaCatalog.hasJoined(group)) {
             return new Origin(group.groupUid(), null, false);
         }
-        long emptyUid = GroupUid.of(engine.join().identity().deployment(), groupId, group.initialMembership());
-        return new Origin(group.groupUid(), group.initialMembership(), group.groupUid() != emptyUid);
+        return new Origin(group.groupUid(), group.initialMembership(), isImported(group));
+    }
+
+    private boolean isImported(GroupRecord group) {
+        return group.groupUid()
+                != GroupUid.of(engine.join().identity().deployment(), group.groupId(), group.initialMembership());
+    }
+
+    @Override
+    public void whenOpen(Runnable action) {
+        var unused = lifecycle.thenRun(action);
+    }
+
+    @Override
+    public List<Known> knownGroups(List<HostMessage.BootstrapQuery.Group> groups) {
+        List<Known> known = new ArrayList<>();
+        for (HostMessage.BootstrapQuery.Group asked : groups) {
+            ReplicaCatalog.Entry entry = catalog.join().get(asked.groupId());
+            if (entry == null) {
+                continue;
+            }
+            ReplicaHandle handle = registry.member(asked.groupId());
+            RecordedProgress progress = RecordedProgress.of(entry, handle);
+            boolean hasRun = progress.hasRun(() -> isImported(entry.group));
+            long uid = entry.group.groupUid();
+            if (uid != asked.groupUid()) {
+                known.add(new Known(
+                        asked.groupId(),
+                        uid,
+                        hasRun,
+                        progress.membership().voters().toString()));
+            } else if (hasRun) {
+                known.add(new Known(asked.groupId(), uid, true, ""));
+            }
+        }
+        return known;
+    }
+
+    @Override
+    public List<Long> groupsBootstrappedWithout(String hostId) {
+        return catalog.join().all().stream()
+                .map(entry -> entry.group)
+                .filter(group -> ReplicaCatalog.hasJoined(group)
+                        || !group.initialMembership().hasHost(hostId))
+                .map(GroupRecord::groupId)
+                .toList();
     }
 
     @Override

@@ -14,6 +14,9 @@ public interface PeerStatus {
     /** The store incarnations of the peers, as far as this host knows them. */
     KnownStores stores(RaftNode raft, Membership membership);
 
+    /** Whether that host is refused because its store was wiped or replaced. {@link #stores} has its old store then. */
+    boolean isStoreRefused(String hostId);
+
     /** A host that must be upgraded before a group can change its members to {@code members}; null if there is none. */
     @Nullable
     String olderHost(Set<String> members);

@@ -30,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class PendingChange {
     private static final long RETRY_NS = 200_000_000L;
+    /** How long a refused host gets to connect again, because it may have just started a joining replica. */
+    private static final long REFUSAL_GRACE_NS = 3_000_000_000L;
 
     private final ReconfigureRequest request;
     private final MembershipEdit edit;
@@ -41,6 +43,10 @@ final class PendingChange {
     private long sentForIndex = -1;
 
     private long sentNs;
+    /** The refused host for which the call waits; null if there is none. */
+    private @Nullable String refusedHost;
+
+    private long refusedSinceNs;
     /** Whether the target roles in a committed membership include this edit. */
     private boolean accepted;
 
@@ -68,6 +74,8 @@ final class PendingChange {
     boolean advance(long nowNs) {
         MembershipEntry committed = raft.committedMembership();
         Membership current = committed.membership();
+        // Read before the stores, because an acceptance sets the new store first.
+        String refused = hasStarted() ? null : findRefusedHost(current);
         KnownStores stores = services.stores(raft, raft.membership());
         SortedMap<String, MemberSpec> target = edit.targetOf(current);
         long expected =
@@ -86,6 +94,13 @@ final class PendingChange {
                 && !current.hasHost(one.hostId())) {
             return fail(MembershipTargets.notAMember(request.groupId(), one.hostId(), current));
         }
+        if (refusedHost == null) {
+            refusedSinceNs = nowNs;
+        }
+        refusedHost = included || edit instanceof MembershipEdit.OneHost ? refused : null;
+        if (refusedHost != null) {
+            return nowNs - refusedSinceNs >= REFUSAL_GRACE_NS && fail(refusedError(refusedHost));
+        }
         if (included) {
             accepted = true;
             return isComplete(current) && answer(current);
@@ -100,6 +115,25 @@ final class PendingChange {
             return false;
         }
         return send(committed, target, expected != MembershipEdit.ANY_INDEX, nowNs);
+    }
+
+    /** A member that the edit asks for, and whose host is refused. Its replica is lost, but seems to be intact. */
+    private @Nullable String findRefusedHost(Membership current) {
+        return current.members().values().stream()
+                .filter(member -> edit.concerns(member) && services.isStoreRefused(member.hostId()))
+                .map(Member::hostId)
+                .filter(host -> edit.targetOf(current).containsKey(host))
+                .findFirst()
+                .orElse(null);
+    }
+
+    private FlotillaException refusedError(String host) {
+        return new FlotillaException.Unavailable(
+                Outcome.NOT_APPLIED,
+                "the member of group " + request.groupId() + " on host " + host + " cannot be replaced yet: that host"
+                        + " has lost its store, and is refused because it has not asked to join. Open it with"
+                        + " joining(true), start its replica with GroupConfig.joining, and repeat the call",
+                null);
     }
 
     private boolean isIncluded(Membership current, KnownStores stores) {
@@ -218,6 +252,9 @@ final class PendingChange {
 
     /** The error to report when the deadline passes. It names the hosts for which the group is waiting. */
     FlotillaException timeoutError() {
+        if (refusedHost != null) {
+            return refusedError(refusedHost);
+        }
         return new FlotillaException.DeadlineExceeded(
                 hasStarted() ? Outcome.UNKNOWN : Outcome.NOT_APPLIED,
                 replica.key() + " the membership change timed out: " + waitingFor(raft.membership())

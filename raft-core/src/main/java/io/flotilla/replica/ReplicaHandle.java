@@ -62,6 +62,7 @@ public final class ReplicaHandle {
 
     private volatile long commitIndex;
     private volatile long lastIndex;
+    private volatile @Nullable String refusal;
     /** The match index of each member, if this replica is the leader. */
     private volatile MatchIndexes matched = MatchIndexes.NONE;
     /** Describes a state machine call that hangs; null if none does. */
@@ -398,6 +399,17 @@ public final class ReplicaHandle {
 
     public void publishRemoval() {
         publishRole(ReplicaStatus.REMOVED, "removed from its group; it must rejoin to become a member again");
+    }
+
+    /** Publishes that this initial member is deleted, because another initial member has another group. */
+    public void publishRefusal(String reason) {
+        refusal = reason;
+        publishRole(ReplicaStatus.REMOVED, reason);
+    }
+
+    /** The reason of {@link #publishRefusal}; null if it was not called. */
+    public @Nullable String refusal() {
+        return refusal;
     }
 
     /** Whether the group has removed the replica. That is permanent. */

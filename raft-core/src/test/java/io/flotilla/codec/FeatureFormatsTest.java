@@ -108,6 +108,16 @@ class FeatureFormatsTest {
                 host("BadLinks", new HostMessage.BadLinks(List.of("a", "bc"), List.of(), List.of("d"))),
                 host("Referral", new HostMessage.Referral("b", "b:7")),
                 host("StateDisk", new HostMessage.StateDisk(258, 3, true)),
+                host("GroupListQuery", new HostMessage.GroupListQuery(UID)),
+                host("GroupList", new HostMessage.GroupList(UID, GroupIdRanges.of(List.of(7L, 1L, 2L, 3L)))),
+                host(
+                        "BootstrapQuery",
+                        new HostMessage.BootstrapQuery(
+                                2, TOKEN, List.of(new HostMessage.BootstrapQuery.Group(GROUP, UID)))),
+                host(
+                        "BootstrapAnswer",
+                        new HostMessage.BootstrapAnswer(
+                                2, TOKEN, List.of(new HostMessage.BootstrapAnswer.Known(GROUP, UID, true, "{1=a}")))),
                 host("Pulse", new HostMessage.Pulse(2, 5, true, GROUP, 1000)),
                 host("PeerFeatures", new HostMessage.PeerFeatures("b", UID, 3, 0xf35)),
                 host("InitialMemberQuery", new HostMessage.InitialMemberQuery(GROUP, UID, 2, 3, true)),
@@ -143,6 +153,7 @@ class FeatureFormatsTest {
                         0),
                 stored("Directory", new StoredRecord.DirectoryRecord(1, 2, "/h", "file:///s"), 0),
                 stored("Reading", new StoredRecord.ReadingRecord(UID, 2, 9), 0),
+                stored("PeerGroups", new StoredRecord.PeerGroupsRecord("b", GroupIdRanges.of(List.of(1L, 2L))), 0),
                 stored("Features", new StoredRecord.FeaturesRecord("b", 0xf35), 0),
                 stored(
                         "FeatureReport",
@@ -232,6 +243,8 @@ class FeatureFormatsTest {
     @ParameterizedTest(name = "{0}: {1}")
     @CsvSource({
         "host Draining, flag, 8, 2",
+        "host GroupList, order of the ranges, 36, 2",
+        "host BootstrapAnswer, flag, 35, 2",
         "host InitialMemberAnswer, verdict, 40, 3",
         "request Reconfigure, role, 48, 4",
         "request session entry, entry kind, 36, 2",

@@ -174,6 +174,11 @@ class RetainedLogTest {
         }
 
         @Override
+        public boolean isStoreRefused(String hostId) {
+            return false;
+        }
+
+        @Override
         public KnownStores stores(RaftNode raft, Membership membership) {
             throw new UnsupportedOperationException();
         }

@@ -49,6 +49,8 @@ public final class PeerIncarnations {
     private final PeerLoads loads = new PeerLoads();
     private final FeatureReports reports = new FeatureReports();
     private final InitialStores initialStores = new InitialStores();
+    private final PeerGroups peerGroups = new PeerGroups();
+    private final RefusedHosts refused = new RefusedHosts();
 
     private volatile boolean allPeersSupportSnapshotTransfer = true;
 
@@ -153,6 +155,7 @@ public final class PeerIncarnations {
         SeenStores seen = new SeenStores(records);
         reports.restore(records, featuresByHost, seen);
         initialStores.restore(records);
+        peerGroups.restore(records);
         for (String host : pinned.keySet()) {
             if (seen.lastSeenPosition(host).isKnown()) {
                 latest.put(host, seen.lastSeenPosition(host).store());
@@ -268,6 +271,14 @@ public final class PeerIncarnations {
         return initialStores;
     }
 
+    public PeerGroups peerGroups() {
+        return peerGroups;
+    }
+
+    public RefusedHosts refused() {
+        return refused;
+    }
+
     public String ownHostId() {
         return ownHostId;
     }
@@ -328,6 +339,15 @@ public final class PeerIncarnations {
      */
     public synchronized boolean beginPinnedBy(String hostId, long incarnation) {
         return incarnation == ownIncarnation && !pinnedBy.containsKey(hostId) && pendingPinnedBy.add(hostId);
+    }
+
+    /** Whether a peer has persisted this host's store incarnation, but that counts only with its list of groups. */
+    public synchronized boolean awaitsGroupList(String hostId) {
+        return knownBy.contains(hostId)
+                && !knowFormerStore.contains(hostId)
+                && !pinnedBy.containsKey(hostId)
+                && !pendingPinnedBy.contains(hostId)
+                && !lacksFeature(hostId, Handshake.BOOTSTRAP_CHECKS);
     }
 
     /** Records that a peer has persisted some store incarnation of this host. */

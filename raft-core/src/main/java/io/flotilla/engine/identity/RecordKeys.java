@@ -7,6 +7,7 @@ import java.util.List;
 public final class RecordKeys {
     static final String PIN_PREFIX = "pin/";
     static final String PINNED_BY_PREFIX = "pinned-by/";
+    static final String PEER_GROUPS_PREFIX = "peer-groups/";
     private static final String GROUP_PREFIX = "group/";
     private static final String QUARANTINE_PREFIX = "quarantine/";
     private static final String MEMBERSHIPS_PREFIX = "members/";

@@ -19,7 +19,7 @@ public final class RefusedHosts {
      */
     private static final long LOG_AFTER_NS = 3_000_000_000L;
 
-    private record Refusal(String message, long sinceNs, long lastNs, boolean logged) {}
+    private record Refusal(String message, boolean hasNewStore, long sinceNs, long lastNs, boolean logged) {}
 
     private final Map<String, Refusal> refusals = new TreeMap<>();
 
@@ -34,22 +34,32 @@ public final class RefusedHosts {
     public synchronized void onRefused(String hostId, long knownStore, long newStore, long nowNs) {
         String message = "host " + hostId + " is refused: its store is " + Long.toHexString(newStore) + ", but was "
                 + Long.toHexString(knownStore) + " before; its replicas must rejoin under new replica ids";
-        onRefused(hostId, message, nowNs);
+        record(hostId, message, true, nowNs);
     }
 
     public synchronized void onRefused(String hostId, String message, long nowNs) {
-        Refusal before = refusals.getOrDefault(hostId, new Refusal(message, nowNs, nowNs, false));
+        record(hostId, message, false, nowNs);
+    }
+
+    private void record(String hostId, String message, boolean hasNewStore, long nowNs) {
+        Refusal before = refusals.getOrDefault(hostId, new Refusal(message, hasNewStore, nowNs, nowNs, false));
         boolean lasts = nowNs - before.sinceNs > LOG_AFTER_NS;
         if (lasts && !before.logged) {
             LOG.error("{}", message);
         }
-        refusals.put(hostId, new Refusal(message, before.sinceNs, nowNs, lasts));
+        refusals.put(hostId, new Refusal(message, hasNewStore, before.sinceNs, nowNs, lasts));
     }
 
     public synchronized void onAccepted(String hostId, long store) {
         if (refusals.remove(hostId) != null) {
             LOG.info("host {} is accepted again, with store {}", hostId, Long.toHexString(store));
         }
+    }
+
+    /** Whether the host's last handshake was refused because its store was wiped or replaced. */
+    public synchronized boolean hasNewStore(String hostId) {
+        Refusal refusal = refusals.get(hostId);
+        return refusal != null && refusal.hasNewStore;
     }
 
     /** Stops reporting the hosts that are not needed, and were last refused before {@code beforeNs}. */

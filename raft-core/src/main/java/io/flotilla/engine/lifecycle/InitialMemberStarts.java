@@ -239,7 +239,8 @@ public final class InitialMemberStarts {
         delete(handle);
     }
 
-    private void delete(ReplicaHandle handle) {
+    /** Deletes a waiting replica whose removal is published. */
+    void delete(ReplicaHandle handle) {
         lifecycle.discardWaiting(handle.config().groupId());
         events.onBootstrapAbandoned(handle.config().groupId());
         deletion.onRemoved(handle, handle.membership());

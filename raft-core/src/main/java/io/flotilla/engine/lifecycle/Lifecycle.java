@@ -35,6 +35,7 @@ import io.flotilla.replica.ReplicaServices;
 import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.spi.RandomSource;
 import io.flotilla.statemachine.StateMachineKind;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
@@ -53,7 +54,8 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  *   first start ──▶ bootstrapping ── bootstrap entry is durable ──▶ waiting
- *   restart ──▶ waiting ── all initial members accept our store incarnation ──▶ in {@link ActiveReplicas}
+ *   restart ──▶ waiting ── all initial members accept our store incarnation ──▶ checking, if it was never active
+ *   checking ── {@link BootstrapChecks} finds no other group with the id ──▶ in {@link ActiveReplicas}
  *   start of a quarantined replica ──▶ quarantined: visible but disabled
  *   stop ──▶ stopping ── work on other threads has finished ──▶ leaving ── writes are durable ──▶ stopped
  * </pre>
@@ -92,6 +94,9 @@ public final class Lifecycle {
      * persisting its incarnation.
      */
     private final TreeMap<Long, Set<String>> acceptedBy = new TreeMap<>();
+
+    /** The replicas whose bootstrap check has yet to begin. */
+    private final ArrayDeque<Control.Start> unchecked = new ArrayDeque<>(0);
 
     /** The groups that have invited this host, and whose start is in progress or has failed. */
     private final TreeSet<Long> invited = new TreeSet<>();
@@ -177,6 +182,7 @@ public final class Lifecycle {
     public void start(Control.Start start) {
         long groupId = start.handle().config().groupId();
         starting.joining.remove(groupId);
+        starting.refused.remove(groupId);
         invited.remove(groupId);
         if (starting.isInstalling(groupId)) {
             replaceInstallingReplica(start);
@@ -214,12 +220,7 @@ public final class Lifecycle {
         PeerIncarnations pins = host.incarnations();
         List<String> missing = awaitedHosts(start);
         if (missing.isEmpty()) {
-            if (acceptedBy.remove(groupId) != null) { // persist the peers' acceptance before voting or acknowledging
-                writes.add(pins.initialStores()
-                        .recordAcceptance(
-                                groupId, handle.groupUid(), handle.membership(), pins.ownHostId(), pins.ownStore()));
-            }
-            activate(start);
+            checkOrActivate(start);
             return;
         }
         handle.publishRole(
@@ -230,6 +231,38 @@ public final class Lifecycle {
                                 : "accepted this host's new store for the group: ")
                         + missing + "; every initial member must be up once to bootstrap the group");
         starting.waiting.put(groupId, start);
+    }
+
+    private void checkOrActivate(Control.Start start) {
+        long groupId = start.handle().config().groupId();
+        if (fenced != null || !BootstrapChecks.isNeeded(start, host.events())) {
+            onChecked(start);
+            return;
+        }
+        starting.waiting.put(groupId, start);
+        if (starting.checking.putIfAbsent(groupId, start) == null) {
+            start.handle().publishRole("waiting", "waiting: asking the other initial members about the group");
+            unchecked.add(start);
+        }
+    }
+
+    /** The next replica whose bootstrap check should begin; null if there is none. */
+    Control.@Nullable Start takeUnchecked() {
+        return unchecked.poll();
+    }
+
+    /** Activates a replica that has passed its bootstrap check, or needs none. */
+    void onChecked(Control.Start start) {
+        ReplicaHandle handle = start.handle();
+        long groupId = handle.config().groupId();
+        PeerIncarnations pins = host.incarnations();
+        starting.remove(groupId);
+        if (acceptedBy.remove(groupId) != null) { // persist the peers' acceptance before voting or acknowledging
+            writes.add(pins.initialStores()
+                    .recordAcceptance(
+                            groupId, handle.groupUid(), handle.membership(), pins.ownHostId(), pins.ownStore()));
+        }
+        activate(start);
     }
 
     private List<String> awaitedHosts(Control.Start start) {

@@ -295,7 +295,7 @@ public final class RequestRouter {
         } else if (failure != null) {
             userCode.fail(request, RoutingErrors.disabled(groupId, failure, null));
         } else if (starting.find(groupId) == null && !starting.isExpected(groupId)) {
-            userCode.fail(request, new FlotillaException.UnknownGroup(groupId));
+            failLookup(request, new FlotillaException.UnknownGroup(groupId));
         } else {
             waitForLeader(request);
         }
@@ -320,12 +320,12 @@ public final class RequestRouter {
         return !starting.isInstalling(request.groupId()) && (handle == null || handle.isRemoved());
     }
 
-    /** Fails a request that has found no leader. A local quarantine is the likely reason, so the error names it. */
+    /** Fails a request that has found no leader. The error names a local quarantine or a refused bootstrap. */
     private void failLookup(Request request, FlotillaException cause) {
         ReplicaHandle handle = localHandle(request.groupId());
         String failure = handle != null && handle.status().isQuarantined() && !isMembershipCall(request)
                 ? localFailure(request.groupId())
-                : null;
+                : starting.refused.get(request.groupId());
         userCode.fail(request, failure == null ? cause : RoutingErrors.disabled(request.groupId(), failure, cause));
     }
 

@@ -9,6 +9,7 @@ import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.GroupCallRequest;
 import io.flotilla.snapshot.SnapshotMeter;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +58,21 @@ public interface GroupEvents {
      */
     default @Nullable Origin originOf(long groupId) {
         return null;
+    }
+
+    /** Runs {@code action} once the host has read its records: at once, or later on the thread that opens the host. */
+    default void whenOpen(Runnable action) {
+        action.run();
+    }
+
+    /** Answers what this host has of groups that a peer is about to bootstrap. Called on a step worker. */
+    default List<HostMessage.BootstrapAnswer.Known> knownGroups(List<HostMessage.BootstrapQuery.Group> groups) {
+        return List.of();
+    }
+
+    /** The recorded groups of which that host is not known to be an initial member. Called on a step worker. */
+    default List<Long> groupsBootstrappedWithout(String hostId) {
+        return List.of();
     }
 
     /** Whether this host has deleted a replica of the group with that uid. Called on the step worker. */

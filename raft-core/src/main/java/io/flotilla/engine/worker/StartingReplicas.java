@@ -15,6 +15,10 @@ public final class StartingReplicas {
     public final NavigableMap<Long, Control.Start> bootstrapping = new TreeMap<>();
     /** Start commands that wait for the other initial members. */
     public final NavigableMap<Long, Control.Start> waiting = new TreeMap<>();
+    /** Those of {@link #waiting} whose store is accepted, and that wait for the answers about their group. */
+    public final NavigableMap<Long, Control.Start> checking = new TreeMap<>();
+    /** Why an initial member waits, or was deleted, because a peer has another group with its id. */
+    public final NavigableMap<Long, String> refused = new TreeMap<>();
     /** Quarantined replicas: shown in the status, but not running. */
     public final NavigableMap<Long, Control.Start> quarantined = new TreeMap<>();
     /** Groups that this host waits to join. */
@@ -35,6 +39,10 @@ public final class StartingReplicas {
     public Control.@Nullable Start remove(long groupId) {
         Control.Start start = find(groupId);
         waiting.remove(groupId);
+        Control.Start checked = checking.remove(groupId);
+        if (checked != null && !checked.handle().isRemoved()) {
+            refused.remove(groupId);
+        }
         bootstrapping.remove(groupId);
         quarantined.remove(groupId);
         return start;

@@ -104,4 +104,13 @@ public sealed interface WorkerEvent {
 
     /** A host has answered whether this host's store counts as an initial member. */
     record MemberAnswered(HostMessage.InitialMemberAnswer answer, String fromHost) implements WorkerEvent {}
+
+    /** A peer with this store asks for the groups that this host has without it. */
+    record GroupListQueried(long store, String fromHost) implements WorkerEvent {}
+
+    /** A peer asks what this host has of the groups that the peer is about to bootstrap. */
+    record BootstrapQueried(HostMessage.BootstrapQuery query, String fromHost) implements WorkerEvent {}
+
+    /** A peer has answered what it has of the groups that this host is about to bootstrap. */
+    record BootstrapAnswered(HostMessage.BootstrapAnswer answer, String fromHost) implements WorkerEvent {}
 }

@@ -131,7 +131,8 @@ public final class HostAssembly {
             this.sessions = new HostSessions(requests, calls);
             engine.destroyedGroups().setListener(sessions::onDestroyed);
             this.hostCalls = new HostCallRouter(engine, requests);
-            this.inactiveMembers = new InactiveMembers(engine, replicas, catalog, lifecycle, calls, hostCalls);
+            this.inactiveMembers =
+                    new InactiveMembers(engine, requests, replicas, catalog, lifecycle, calls, hostCalls);
             GroupCreator creator = createGroupCreator(resolver);
             this.copies = new Copies(engine.incarnations(), replicas, lifecycle, this::placement);
             this.recovery = createRecovery(events, resolver);

@@ -3,15 +3,15 @@ package io.flotilla.host.bootstrap;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.engine.Engine;
+import io.flotilla.host.calls.Deadline;
 import io.flotilla.host.calls.GroupCalls;
 import io.flotilla.host.calls.HostCallRouter;
 import io.flotilla.host.calls.HostService;
+import io.flotilla.host.calls.RequestIntake;
 import io.flotilla.host.calls.ServiceCodec;
 import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.host.replicas.ReplicaLifecycle;
-import io.flotilla.model.Member;
-import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEdit;
@@ -21,14 +21,15 @@ import io.flotilla.request.Futures;
 import io.flotilla.request.Request;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Replaces initial members that may never become active. Thread safe. There are three cases:
+ * Replaces voters that may never become active. Thread safe. There are three cases:
  *
  * <ul>
- *   <li>The replica was deleted.
+ *   <li>The replica was deleted, or one of another group with its id.
  *   <li>The host was wiped, and the replica was never created there.
  *   <li>The host was wiped, and the replica waits for a member that cannot accept the new store.
  * </ul>
@@ -45,6 +46,10 @@ public final class InactiveMembers {
     private static final HostService<ReplicaKey, Boolean> SERVICE =
             new HostService<>("flotilla.member.inactive", ServiceCodec.REPLICA, ServiceCodec.BOOLEAN);
 
+    /** The request is a group id. The answer is whether the host has a replica of the group, running or not. */
+    public static final HostService<Long, Boolean> RECORDED_SERVICE =
+            new HostService<>("flotilla.member.recorded", ServiceCodec.LONG, ServiceCodec.BOOLEAN);
+
     private static final long FINISH_NS = 60_000_000_000L;
     /** How long placement waits for a member to become active. */
     private static final long GRACE_NS = 30_000_000_000L;
@@ -53,6 +58,7 @@ public final class InactiveMembers {
     private record Period(long replicaId, long firstNs, long lastNs) {}
 
     private final Engine engine;
+    private final RequestIntake requests;
     private final LocalReplicas replicas;
     private final ReplicaLifecycle lifecycle;
     private final GroupCalls calls;
@@ -63,36 +69,46 @@ public final class InactiveMembers {
 
     public InactiveMembers(
             Engine engine,
+            RequestIntake requests,
             LocalReplicas replicas,
             ReplicaCatalog catalog,
             ReplicaLifecycle lifecycle,
             GroupCalls calls,
             HostCallRouter hostCalls) {
         this.engine = engine;
+        this.requests = requests;
         this.replicas = replicas;
         this.lifecycle = lifecycle;
         this.calls = calls;
         this.hostCalls = hostCalls;
         this.catalog = catalog;
-        hostCalls.register(SERVICE, key -> CompletableFuture.completedFuture(isInactive(key)));
+        hostCalls.register(SERVICE, key -> CompletableFuture.completedFuture(isInactive(key) || hasOnlyTombstone(key)));
     }
 
-    /** Sets the role of a host. An inactive initial member on that host is replaced by a new replica. */
+    /** Sets the role of a host. An inactive voter on that host is replaced by a new replica. */
     public CompletableFuture<Membership> setMember(long groupId, String hostId, MemberSpec spec, Duration timeout) {
         MembershipEdit edit = new MembershipEdit.OneHost(hostId, spec);
         long deadlineNs = engine.clock().nanoTime() + Request.timeoutNs(timeout);
+        long storeBefore = engine.incarnations().latestStoreOf(hostId);
         return Futures.then(calls.changeMembership(groupId, edit, timeout), result -> {
-            long id = unrecordedMemberOn(result, hostId);
+            long id = GroupCalls.voterOn(result, hostId);
             if (id == 0) {
                 return CompletableFuture.completedFuture(result);
             }
             ReplicaKey key = new ReplicaKey(groupId, id);
-            return askIfInactive(hostId, key, deadlineNs)
-                    .thenCompose(inactive -> inactive
-                            ? replace(key, hostId, edit, deadlineNs).exceptionally(cause -> {
-                                throw finishLater(key, hostId, edit, Futures.toFlotillaException(cause));
-                            })
-                            : CompletableFuture.completedFuture(result));
+            return askIfInactive(hostId, key, result, deadlineNs).thenCompose(inactive -> {
+                if (inactive) {
+                    return replace(key, hostId, edit, deadlineNs).exceptionally(cause -> {
+                        throw finishLater(key, hostId, edit, Futures.toFlotillaException(cause));
+                    });
+                }
+                // A wiped host may have made its first handshake only after the change had found nothing to do.
+                return engine.refusedHosts().hasNewStore(hostId)
+                                || (storeBefore != 0
+                                        && storeBefore != engine.incarnations().latestStoreOf(hostId))
+                        ? calls.changeMembership(groupId, edit, timeUntil(deadlineNs))
+                        : CompletableFuture.completedFuture(result);
+            });
         });
     }
 
@@ -114,30 +130,53 @@ public final class InactiveMembers {
     }
 
     /**
-     * Returns the id of the host's member if the membership records no store for it; otherwise 0. No leader invites
-     * such a member.
+     * Asks a host whether its voter is inactive. Yields false if the host does not answer, because it is down or runs
+     * an older release. Fails if another group with the id keeps the voter from starting.
      */
-    private static long unrecordedMemberOn(Membership membership, String hostId) {
-        for (Map.Entry<Long, Member> entry : membership.members().entrySet()) {
-            Member member = entry.getValue();
-            if (member.hostId().equals(hostId) && member.storeIncarnation() == 0 && member.role() == MemberRole.VOTER) {
-                return entry.getKey();
-            }
-        }
-        return 0;
+    private CompletableFuture<Boolean> askIfInactive(
+            String hostId, ReplicaKey key, Membership membership, long deadlineNs) {
+        // The leader invites a member whose store is recorded, so such a member is replaced only if it has no replica.
+        boolean isInvited = membership.members().values().stream()
+                .anyMatch(member -> member.hostId().equals(hostId) && member.storeIncarnation() != 0);
+        Deadline deadline = new Deadline(
+                requests,
+                Duration.ofNanos(Math.min(
+                        engine.links().timings().responseTimeoutNs(),
+                        timeUntil(deadlineNs).toNanos() / 2 + 1)));
+        return deadline.retry(
+                        "asking host " + hostId,
+                        Outcome.NOT_APPLIED,
+                        () -> hostCalls.call(hostId, SERVICE, key, deadline.remaining()))
+                .exceptionally(failure -> false)
+                .thenCompose(inactive -> {
+                    if (inactive && isInvited) {
+                        return hostCalls
+                                .call(hostId, RECORDED_SERVICE, key.groupId(), timeUntil(deadlineNs))
+                                .handle((recorded, failure) -> Objects.equals(recorded, false));
+                    }
+                    return inactive || isInvited
+                            ? CompletableFuture.completedFuture(inactive)
+                            : requireSameGroup(hostId, key.groupId(), deadline);
+                });
     }
 
-    /**
-     * Asks a host whether its replica is inactive. Yields false if the host does not answer, because it is down or
-     * runs an older release.
-     */
-    private CompletableFuture<Boolean> askIfInactive(String hostId, ReplicaKey key, long deadlineNs) {
-
-        Duration timeout = timeUntil(engine.clock().nanoTime()
-                + Math.min(
-                        engine.links().timings().responseTimeoutNs(),
-                        deadlineNs - engine.clock().nanoTime()));
-        return hostCalls.call(hostId, SERVICE, key, timeout).exceptionally(failure -> false);
+    /** Yields false, unless the host answers that it has another group with the id than the local replica. */
+    private CompletableFuture<Boolean> requireSameGroup(String hostId, long groupId, Deadline deadline) {
+        ReplicaCatalog.Entry local = catalog.get(groupId);
+        if (local == null) {
+            return CompletableFuture.completedFuture(false);
+        }
+        var call = new BootstrapService.Call(groupId, local.group.groupUid(), null);
+        return hostCalls
+                .call(hostId, BootstrapService.SERVICE, call, deadline.remaining())
+                .handle((status, failure) -> {
+                    if (status == BootstrapService.Status.CONFLICT) {
+                        throw new FlotillaException.InvalidRequest("host " + hostId + " has another group " + groupId
+                                + ", which was bootstrapped with other members; stop and delete its replica there, start it with"
+                                + " GroupConfig.joining, and repeat the call");
+                    }
+                    return false;
+                });
     }
 
     /**
@@ -146,7 +185,7 @@ public final class InactiveMembers {
      */
     private CompletableFuture<Membership> remove(ReplicaKey key, String hostId, long deadlineNs) {
         return calls.membership(key.groupId(), timeUntil(deadlineNs)).thenCompose(current -> {
-            if (unrecordedMemberOn(current.membership(), hostId) != key.replicaId()) {
+            if (GroupCalls.voterOn(current.membership(), hostId) != key.replicaId()) {
                 return CompletableFuture.completedFuture(current.membership());
             }
             MembershipEdit without = new MembershipEdit.Replace(
@@ -194,6 +233,11 @@ public final class InactiveMembers {
                 && handle.status().role().equals("waiting")
                 && !handle.awaitsUpgrade()
                 && wasWiped();
+    }
+
+    /** Any tombstone keeps an initial member from starting, also that of a replica with the wrong initial members. */
+    private boolean hasOnlyTombstone(ReplicaKey key) {
+        return catalog.get(key.groupId()) == null && catalog.uidOf(key.groupId()) != 0;
     }
 
     private boolean wasWiped() {

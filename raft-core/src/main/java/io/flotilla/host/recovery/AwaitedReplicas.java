@@ -3,6 +3,7 @@ package io.flotilla.host.recovery;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.host.bootstrap.InactiveMembers;
 import io.flotilla.host.calls.Deadline;
 import io.flotilla.host.calls.HostService;
 import io.flotilla.host.calls.ServiceCodec;
@@ -50,10 +51,6 @@ final class AwaitedReplicas {
                     in -> new Answer(
                             in.getLong(), in.getLong(), GROUPS.decoder().apply(in))));
 
-    /** The request is a group id. The answer is whether the host has a replica of the group, running or not. */
-    private static final HostService<Long, Boolean> RECORDED_SERVICE =
-            new HostService<>("flotilla.member.recorded", ServiceCodec.LONG, ServiceCodec.BOOLEAN);
-
     private final RecoveryContext host;
 
     AwaitedReplicas(RecoveryContext host) {
@@ -65,7 +62,7 @@ final class AwaitedReplicas {
                         hostId -> CompletableFuture.supplyAsync(() -> count(hostId), host.engine()::runOnPool));
         host.hostCalls()
                 .register(
-                        RECORDED_SERVICE,
+                        InactiveMembers.RECORDED_SERVICE,
                         groupId -> CompletableFuture.completedFuture(
                                 host.lifecycle().slots.recorded(groupId) != null));
     }
@@ -98,7 +95,11 @@ final class AwaitedReplicas {
                 .flatMap(known -> known.hosts().keySet().stream())
                 .filter(peer -> !peer.equals(host.hostId()))
                 .map(peer -> host.hostCalls()
-                        .call(peer, RECORDED_SERVICE, groupId, host.requests().attemptTimeout())
+                        .call(
+                                peer,
+                                InactiveMembers.RECORDED_SERVICE,
+                                groupId,
+                                host.requests().attemptTimeout())
                         .exceptionally(cause -> true))
                 .toList();
         return Futures.allSettled(answers).thenApply(done -> answers.stream().anyMatch(CompletableFuture::join));

@@ -32,6 +32,9 @@ final class ReplicaSlot {
     boolean resumed;
     /** Whether the host waits for another invitation to the group after this replica has been removed and released. */
     boolean rejoins;
+    /** Why the initial member that this join follows was refused; null for any other slot. */
+    @Nullable
+    String refusal;
 
     private volatile State state;
     private @Nullable GroupConfig joinSettings;

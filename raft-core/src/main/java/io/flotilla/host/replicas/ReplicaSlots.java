@@ -153,7 +153,7 @@ public final class ReplicaSlots {
                 return null; // a repeated join whose invitation has already arrived
             }
             if (joins) {
-                awaitInvitation(group, factory);
+                awaitInvitation(group, factory, null);
                 return null;
             }
             checks.throwIfRefused(decision, groupId);
@@ -250,8 +250,9 @@ public final class ReplicaSlots {
     // ---- joins ------------------------------------------------------------------------------------------------------
 
     /** Registers a join that waits for a leader's invitation. Called under the lock. */
-    private void awaitInvitation(GroupConfig group, StateMachineFactory factory) {
+    private void awaitInvitation(GroupConfig group, StateMachineFactory factory, @Nullable String refusal) {
         ReplicaSlot slot = new ReplicaSlot(factory, group);
+        slot.refusal = refusal;
         slots.put(group.groupId(), slot);
         replicas.remove(group.groupId());
         engine.expectInvitation(group.groupId());
@@ -472,7 +473,7 @@ public final class ReplicaSlots {
                         if (engine.destroyedGroups().contains(groupId)) {
                             replicas.remove(groupId);
                         } else if (slot.rejoins && handle != null && replicas.get(groupId) == handle) {
-                            awaitInvitation(handle.config(), slot.factory);
+                            awaitInvitation(handle.config(), slot.factory, handle.refusal());
                         }
                     }
                     return workerStopped.whenCompleteAsync(
@@ -644,7 +645,8 @@ public final class ReplicaSlots {
                             "group " + group
                                     + (failures.hasFailedToJoin(group)
                                             ? " waits for another attempt to join"
-                                            : " has not added this host as a member yet"));
+                                            : " has not added this host as a member yet")
+                                    + (slot.refusal == null ? "" : ": " + slot.refusal));
                 }
             });
         }

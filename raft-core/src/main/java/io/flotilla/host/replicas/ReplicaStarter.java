@@ -446,7 +446,8 @@ public final class ReplicaStarter {
         }
         if (!succeeds && group.founders() != null && !group.foundingMembership().equals(record.initialMembership())) {
             throw new FlotillaException.InvalidRequest(which + "with initial members "
-                    + record.initialMembership().voters() + ", but was started with " + group.founders());
+                    + record.initialMembership().voters() + ", but was started with " + group.founders()
+                    + "; the initial members cannot be edited: start it as recorded, and add hosts with addMember");
         }
     }
 

@@ -51,8 +51,9 @@ public final class StartChecks {
                 throw new FlotillaException.InvalidRequest(
                         "group " + groupId + " already has a replica on this host; import under another group id");
             case REFUSE_REMOVED ->
-                throw new FlotillaException.InvalidRequest("replica " + catalog.highestRemovedReplicaId(groupId)
-                        + " of group " + groupId + " was removed from this host; rejoin with GroupConfig.joining");
+                throw new FlotillaException.InvalidRequest(
+                        "replica " + catalog.highestRemovedReplicaId(groupId) + " of group " + groupId
+                                + " was removed from this host; rejoin with GroupConfig.joining, and call addMember on a member");
             case REFUSE_UNKNOWN -> throw ReplicaStarter.neverStarted(groupId);
             case REFUSE_UNREGISTERED -> throw registryEnabledError(groupId);
         }

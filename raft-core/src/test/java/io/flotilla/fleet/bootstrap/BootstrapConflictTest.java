@@ -10,7 +10,9 @@ import io.flotilla.fleet.Fleet;
 import io.flotilla.sim.Stage;
 import io.flotilla.testkit.CounterMachine;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** One host bootstraps a group as its only member, while the other two bootstrap it with all three. */
@@ -21,8 +23,27 @@ class BootstrapConflictTest {
     private final Stage stage = new Stage(3, 7, EngineConfig.DEFAULT.withApplyWithStep(true));
     private final Fleet sim = Fleet.on(stage, 1);
 
+    /** The hosts connect before any has the group, so that only a host that answers can prevent the conflict. */
+    @BeforeEach
+    void connect() {
+        Fleet.HOSTS.forEach(stage::start);
+        stage.runFor(1_000);
+    }
+
+    private void startFirstTwo() {
+        for (long host = 1; host <= 2; host++) {
+            sim.host(host).startReplica(GroupConfig.founding(1, host, Fleet.MEMBERS), CounterMachine.factory());
+        }
+    }
+
+    private void runFirstTwo() {
+        startFirstTwo();
+        sim.await(sim.host(1).ready(1, Fleet.TIMEOUT));
+        sim.await(sim.host(2).ready(1, Fleet.TIMEOUT));
+    }
+
     private NodeHost startThird() {
-        NodeHost third = stage.start("h3");
+        NodeHost third = sim.host(3);
         third.startReplica(GroupConfig.founding(1, 3, ALONE), CounterMachine.factory());
         return third;
     }
@@ -39,8 +60,7 @@ class BootstrapConflictTest {
 
     @Test
     void emptySingleMemberGroupYieldsInAConflict() {
-        sim.startHost(1, CounterMachine.factory());
-        sim.startHost(2, CounterMachine.factory());
+        runFirstTwo();
         awaitFailed(startThird());
         assertThat(sim.await(sim.propose(1, 1, "goes on")).value()).isEqualTo(1);
         NodeHost leader = sim.host(sim.leaderOf(1, 1));
@@ -51,9 +71,8 @@ class BootstrapConflictTest {
     /** A host id is misspelt, so that member never starts. */
     @Test
     void conflictIsReportedWhileWaitingForAnInitialMember() {
-        sim.startHost(1, CounterMachine.factory());
-        sim.startHost(2, CounterMachine.factory());
-        NodeHost third = stage.start("h3");
+        runFirstTwo();
+        NodeHost third = sim.host(3);
         third.startReplica(GroupConfig.founding(1, 3, Map.of(1L, "h1", 2L, "h0", 3L, "h3")), CounterMachine.factory());
         assertThat(stage.runUntil(() -> third.info(1).status().contains("{1=h1, 2=h2, 3=h3}"), 10_000))
                 .as(third.status())
@@ -66,11 +85,29 @@ class BootstrapConflictTest {
     void newGroupYieldsToAGroupWithCommands() {
         NodeHost third = startThird();
         assertThat(sim.await(sim.propose(3, 1, "first")).value()).isEqualTo(1);
-        sim.startHost(1, CounterMachine.factory());
-        sim.startHost(2, CounterMachine.factory());
+        stage.partition(List.of("h3"), List.of("h1", "h2"));
+        runFirstTwo();
+        stage.heal();
         awaitFailed(sim.host(1));
         awaitFailed(sim.host(2));
         assertThat(sim.await(sim.propose(3, 1, "second")).value()).isEqualTo(2);
-        assertThat(third.status()).contains("has a conflicting group 1, with members {1=h1, 2=h2, 3=h3}");
+        sim.until(() -> third.status().contains("has a conflicting group 1, with members {1=h1, 2=h2, 3=h3}"));
+    }
+
+    @Test
+    void groupWaitsUntilTheReplicaWithAMisspeltMemberIsDeleted() {
+        NodeHost third = sim.host(3);
+        third.startReplica(GroupConfig.founding(1, 3, Map.of(1L, "h1", 2L, "h0", 3L, "h3")), CounterMachine.factory());
+        startFirstTwo();
+        assertThat(sim.failure(sim.propose(1, 1, "waits")))
+                .hasMessageContaining("{1=h1, 2=h0, 3=h3}")
+                .hasMessageContaining("{1=h1, 2=h2, 3=h3}");
+
+        sim.await(third.groups().stopReplica(1));
+        sim.await(third.groups().deleteReplica(1));
+        third.startReplica(GroupConfig.joining(1), CounterMachine.factory());
+        sim.await(sim.host(1).addMember(1, "h3", "", Fleet.TIMEOUT));
+
+        assertThat(sim.await(sim.propose(3, 1, "goes on")).value()).isEqualTo(1);
     }
 }

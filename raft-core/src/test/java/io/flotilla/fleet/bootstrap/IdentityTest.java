@@ -118,8 +118,10 @@ class IdentityTest {
         cluster.start("h2").startReplica(GroupConfig.founding(1, 2, Fleet.MEMBERS), CounterMachine.factory());
         cluster.start("h3").startReplica(GroupConfig.founding(1, 3, Fleet.MEMBERS), CounterMachine.factory());
         cluster.runFor(5_000);
-        assertThat(cluster.host("h2").leader(1).hostId()).isIn("h2", "h3");
-        assertThat(cluster.host("h1").leader(1).isKnown()).isFalse();
+        assertThat(cluster.hosts().values()).allSatisfy(host -> {
+            assertThat(host.leader(1).isKnown()).isFalse();
+            assertThat(host.status()).contains("has a conflicting group 1").contains("addMember");
+        });
     }
 
     @Test

@@ -1,0 +1,37 @@
+package io.flotilla.engine.identity;
+
+import io.flotilla.codec.GroupIdRanges;
+import io.flotilla.codec.RecordCodec;
+import io.flotilla.codec.StoredRecord.PeerGroupsRecord;
+import io.flotilla.spi.WriteBatch.RecordWrite;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
+
+/**
+ * The groups that each peer had without this host when the two first connected. This host must not bootstrap one of
+ * those ids with that peer while the peer is down. Thread safe.
+ */
+public final class PeerGroups {
+    private final Map<String, GroupIdRanges> byHost = new ConcurrentSkipListMap<>();
+
+    void restore(Map<String, byte[]> records) {
+        records.forEach((key, bytes) -> {
+            if (key.startsWith(RecordKeys.PEER_GROUPS_PREFIX)) {
+                PeerGroupsRecord record = HostIdentity.decode(key, bytes, PeerGroupsRecord.class);
+                byHost.put(record.hostId(), record.groups());
+            }
+        });
+    }
+
+    /** Sets the groups of a peer, and returns the record to write. */
+    public RecordWrite put(String hostId, GroupIdRanges groups) {
+        byHost.put(hostId, groups);
+        return new RecordWrite(
+                RecordKeys.PEER_GROUPS_PREFIX + hostId, RecordCodec.encode(new PeerGroupsRecord(hostId, groups)));
+    }
+
+    public boolean contains(String hostId, long groupId) {
+        GroupIdRanges groups = byHost.get(hostId);
+        return groups != null && groups.contains(groupId);
+    }
+}

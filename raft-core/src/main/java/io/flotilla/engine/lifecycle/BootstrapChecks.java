@@ -1,0 +1,195 @@
+package io.flotilla.engine.lifecycle;
+
+import io.flotilla.codec.HostMessage.BootstrapAnswer;
+import io.flotilla.codec.HostMessage.BootstrapQuery;
+import io.flotilla.engine.identity.PeerGroups;
+import io.flotilla.engine.worker.Control;
+import io.flotilla.engine.worker.GroupEvents;
+import io.flotilla.engine.worker.StartingReplicas;
+import io.flotilla.raft.InitialState;
+import io.flotilla.replica.ReplicaHandle;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Before an initial member first becomes active, asks the other initial members whether they have another group with
+ * its id. Groups are compared by uid, which membership changes do not alter. Owned by the step worker.
+ *
+ * <ul>
+ * <li>If one has run the same group, the replica becomes active: refusing it would only weaken a running group.
+ * <li>Otherwise, if one has run another group, the replica is deleted, so that the host can join that group.
+ * <li>If that group has not run, or the replica holds an import, the replica waits, and asks again.
+ * <li>A host that is down is skipped, unless it is known to have had another group with the id.
+ * </ul>
+ *
+ * <p>Safety argument. The check only delays or deletes a replica that is not active, and a query changes nothing on the
+ * host that answers. A deleted replica was in term 1 with only its bootstrap entry, so it has neither voted nor
+ * acknowledged an entry, and its tombstone keeps it from starting again.
+ */
+public final class BootstrapChecks {
+    private static final Logger LOG = LoggerFactory.getLogger(BootstrapChecks.class);
+    private static final int RETRIES_PER_SECOND = 1024;
+
+    /** The check of one replica. Each round asks all other initial members. */
+    private final class Check implements BootstrapQueries.Question {
+        final Control.Start start;
+        final BootstrapQuery.Group group;
+        /** The hosts that have run another group with the id. They are not skipped while they are down. */
+        final List<String> required = new ArrayList<>(0);
+
+        int unanswered;
+        /** Why this round has failed; null so far. */
+        @Nullable
+        String obstacle;
+
+        boolean otherGroupHasRun;
+
+        Check(Control.Start start) {
+            this.start = start;
+            this.group = new BootstrapQuery.Group(
+                    start.handle().config().groupId(), start.handle().groupUid());
+        }
+
+        @Override
+        public BootstrapQuery.Group group() {
+            return group;
+        }
+
+        @Override
+        public void onAnswer(String host, BootstrapAnswer.@Nullable Known known) {
+            if (known != null && known.groupUid() != group.groupUid() && !otherGroupHasRun) {
+                otherGroupHasRun = known.hasRun();
+                obstacle = "host " + host + " has a conflicting group " + group.groupId() + ", with members "
+                        + known.members() + ", which was not bootstrapped from this replica's initial members "
+                        + start.handle().membership().voters() + (isEmpty(start.start()) ? "" : " and import");
+                if (known.hasRun() && !required.contains(host)) {
+                    required.add(host);
+                }
+            } else if (known != null && known.groupUid() == group.groupUid() && known.hasRun() && isCurrent()) {
+                lifecycle.onChecked(start);
+            }
+            onSettled();
+        }
+
+        @Override
+        public void onHostDown(String host) {
+            if (obstacle == null && (required.contains(host) || peerGroups.contains(host, group.groupId()))) {
+                obstacle = "host " + host + " had another group " + group.groupId()
+                        + " and does not answer, so start that host";
+            }
+            onSettled();
+        }
+
+        private void onSettled() {
+            if (--unanswered == 0 && isCurrent()) {
+                decide(this);
+            }
+        }
+
+        /** Whether the replica still waits. It may have been stopped, deleted or activated. */
+        @SuppressWarnings("ReferenceEquality") // a later start of the replica has its own check
+        boolean isCurrent() {
+            return starting.checking.get(group.groupId()) == start;
+        }
+    }
+
+    private final Lifecycle lifecycle;
+    private final StartingReplicas starting;
+    private final InitialMemberStarts memberStarts;
+    private final BootstrapQueries queries;
+    private final PeerGroups peerGroups;
+    /** The checks whose last round has failed, oldest first. */
+    private final ArrayDeque<Check> failed = new ArrayDeque<>(0);
+
+    public BootstrapChecks(
+            Lifecycle lifecycle,
+            StartingReplicas starting,
+            InitialMemberStarts memberStarts,
+            BootstrapQueries queries,
+            PeerGroups peerGroups) {
+        this.lifecycle = lifecycle;
+        this.starting = starting;
+        this.memberStarts = memberStarts;
+        this.queries = queries;
+        this.peerGroups = peerGroups;
+    }
+
+    /** Whether the replica is an initial member with peers, and its log shows no sign that it was ever active. */
+    static boolean isNeeded(Control.Start start, GroupEvents events) {
+        InitialState state = start.start();
+        if (start.waitFor().isEmpty() || state.hardState().vote() != 0) {
+            return false;
+        }
+        if (state.terms().lastIndex() >= state.terms().firstIndex()) {
+            return isEmpty(state);
+        }
+        GroupEvents.Origin origin = events.originOf(start.handle().config().groupId());
+        return origin != null && origin.imported();
+    }
+
+    private static boolean isEmpty(InitialState state) {
+        return state.hardState().term() == 1 && state.terms().lastIndex() == 1;
+    }
+
+    /** Begins the checks of the replicas that have become ready for one. Called in every iteration. */
+    public void run() {
+        for (Control.Start start = lifecycle.takeUnchecked(); start != null; start = lifecycle.takeUnchecked()) {
+            beginRound(new Check(start));
+        }
+        queries.flush();
+    }
+
+    private void beginRound(Check check) {
+        if (check.isCurrent()) {
+            check.obstacle = null;
+            check.otherGroupHasRun = false;
+            check.unanswered = check.start.waitFor().size();
+            check.start.waitFor().forEach(host -> queries.add(host, check));
+        }
+    }
+
+    private void decide(Check check) {
+        ReplicaHandle handle = check.start.handle();
+        if (check.obstacle == null) {
+            lifecycle.onChecked(check.start);
+        } else if (check.otherGroupHasRun && isEmpty(check.start.start())) {
+            String reason = check.obstacle + ". This replica was deleted before it served. To add this host to that"
+                    + " group, start it with GroupConfig.joining, and call addMember on a member";
+            LOG.error("{} cannot be an initial member: {}", handle.key(), reason);
+            starting.refused.put(check.group.groupId(), reason);
+            handle.publishRefusal(reason);
+            memberStarts.delete(handle);
+        } else {
+            String reason = check.obstacle + ". The initial members of a group cannot be edited: stop and delete the"
+                    + " replicas that were started with the wrong ones, and add their hosts with addMember";
+            if (!reason.equals(starting.refused.put(check.group.groupId(), reason))) {
+                LOG.warn("{} waits: {}", handle.key(), reason);
+            }
+            handle.publishRole("waiting", "waiting: " + reason);
+            failed.add(check);
+        }
+    }
+
+    /** Called when a connection to or from a peer has been opened. */
+    public void onConnected(String host) {
+        queries.repeat(host);
+        retry(failed.size());
+    }
+
+    /** Called about once a second. */
+    public void runHousekeeping() {
+        queries.repeatOverdue();
+        retry(Math.min(RETRIES_PER_SECOND, failed.size()));
+        queries.flush();
+    }
+
+    private void retry(int count) {
+        for (int i = 0; i < count; i++) {
+            beginRound(failed.remove());
+        }
+    }
+}

@@ -1,0 +1,137 @@
+package io.flotilla.fleet.membership;
+
+import static io.flotilla.fleet.Fleet.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.config.EngineConfig;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.fleet.Fleet;
+import io.flotilla.model.MemberSpec;
+import io.flotilla.model.Membership;
+import io.flotilla.sim.Stage;
+import io.flotilla.testkit.CounterMachine;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Membership calls for the voter on h3, whose replica is gone. No host has a resolver. */
+class LostMemberTest {
+    private final Stage stage = new Stage(4, 7, EngineConfig.DEFAULT);
+    private final Fleet fleet = Fleet.on(stage, 1);
+
+    @BeforeEach
+    void start() {
+        fleet.startAll();
+        fleet.awaitReady();
+        fleet.await(fleet.host(1).transferLeadership(1, 1, TIMEOUT));
+        stage.start("h4");
+        stage.runFor(1_000);
+    }
+
+    private void wipeAndBootstrapAgain() {
+        fleet.crash(3);
+        stage.wipe("h3");
+        fleet.startHost(3, CounterMachine.factory());
+    }
+
+    private CompletableFuture<Membership> addThird(int caller) {
+        return fleet.host(caller).addMember(1, "h3", "", TIMEOUT);
+    }
+
+    private void join(int host) {
+        fleet.host(host).startReplica(GroupConfig.joining(1), CounterMachine.factory());
+    }
+
+    private void assertReplaced(CompletableFuture<Membership> call) {
+        assertThat(fleet.await(call).voters()).containsValue("h3").doesNotContainKey(3L);
+        fleet.await(fleet.host(3).ready(1, TIMEOUT));
+    }
+
+    /** The caller is the leader, a follower, or a host without a replica. */
+    @ParameterizedTest
+    @CsvSource({"1, 3000", "2, 3000", "4, 3000", "1, 0", "2, 0", "4, 0"})
+    void addingARefusedHostFailsWithARemedyThatWorks(int caller, int pauseMs) {
+        wipeAndBootstrapAgain();
+        stage.runFor(pauseMs);
+
+        CompletableFuture<Membership> call = addThird(caller);
+        fleet.assertFails(call, FlotillaException.Unavailable.class, Outcome.NOT_APPLIED);
+        assertThat(fleet.failure(call)).hasMessageContaining("joining(true)");
+
+        fleet.crash(3);
+        stage.configure((host, config) -> config.joining(true));
+        stage.start("h3");
+        join(3);
+        assertReplaced(addThird(caller));
+    }
+
+    @Test
+    void reconfigureToTheSameMembersFailsButRemovalWorks() {
+        wipeAndBootstrapAgain();
+        stage.runFor(3_000);
+        MemberSpec voter = MemberSpec.voter("");
+
+        assertThat(fleet.failure(
+                        fleet.host(2).reconfigure(1, Map.of("h1", voter, "h2", voter, "h3", voter), Fleet.SHORT)))
+                .hasMessageContaining("joining(true)");
+        fleet.await(fleet.host(2).addMember(1, "h1", "", TIMEOUT));
+        assertThat(fleet.await(fleet.host(2).groups().removeMember(1, "h3", TIMEOUT))
+                        .voters())
+                .containsOnlyKeys(1L, 2L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2_000})
+    void wipedHostThatHasJustAskedToJoinIsReplaced(int refusedMs) {
+        fleet.crash(3);
+        stage.wipe("h3");
+        stage.start("h3");
+        stage.runFor(refusedMs);
+        join(3);
+
+        assertReplaced(addThird(1));
+    }
+
+    @Test
+    void deletedVoterIsReplacedAfterItsStoreWasRecorded() {
+        join(4);
+        fleet.await(fleet.host(1).addMember(1, "h4", "", TIMEOUT));
+        fleet.await(fleet.host(3).groups().stopReplica(1));
+        fleet.await(fleet.host(3).groups().deleteReplica(1));
+        join(3);
+
+        assertReplaced(addThird(1));
+    }
+
+    @Test
+    void voterWhoseHostIsDownIsKept() {
+        fleet.crash(3);
+
+        assertThat(fleet.await(addThird(1)).voters()).isEqualTo(Fleet.MEMBERS);
+    }
+
+    @Test
+    void hostWithAnotherGroupIsAddedOnlyAfterItsDeletion() {
+        for (long host = 1; host <= 2; host++) {
+            fleet.host(host).startReplica(GroupConfig.founding(2, host, Fleet.MEMBERS), CounterMachine.factory());
+        }
+        fleet.await(fleet.propose(1, 2, "first"));
+        fleet.host(3).startReplica(GroupConfig.founding(2, 1, Map.of(1L, "h3")), CounterMachine.factory());
+
+        assertThat(fleet.failure(fleet.host(1).addMember(2, "h3", "", TIMEOUT)))
+                .isInstanceOf(FlotillaException.InvalidRequest.class)
+                .hasMessageContaining("stop and delete its replica");
+
+        fleet.await(fleet.host(3).groups().stopReplica(2));
+        fleet.await(fleet.host(3).groups().deleteReplica(2));
+        fleet.host(3).startReplica(GroupConfig.joining(2), CounterMachine.factory());
+        fleet.await(fleet.host(1).addMember(2, "h3", "", TIMEOUT));
+        assertThat(fleet.await(fleet.host(3).read(2, "count", TIMEOUT))).isEqualTo(1L);
+    }
+}
