@@ -58,6 +58,11 @@ class EpisodeTest {
     }
 
     @Test
+    void editedMembersStartNoSecondGroup() {
+        forEachSeed(4 * SEEDS, EditedMembers::run);
+    }
+
+    @Test
     void restoreIsFinal(@TempDir Path directory) {
         forEachSeed(seed -> RestoredCluster.run(seed, directory));
     }

@@ -102,7 +102,9 @@ public enum Invariant {
     SNAPSHOTS_CONTAINED(
             "groups that do not depend on a lasting snapshot fault keep serving, gain members and compact their logs"),
     /** @since 0.8 */
-    RUNNING_CLIENTS("during a lasting fault, a running client soon writes, reads and receives whatever a new one does");
+    RUNNING_CLIENTS("during a lasting fault, a running client soon writes, reads and receives whatever a new one does"),
+    /** @since 0.10 */
+    EDITED_MEMBERS_REFUSED("edited initial members start no second group, and do not stop the running one");
 
     private final String sentence;
 
