@@ -133,11 +133,13 @@ class SnapshotTransferTest {
 
     @Test
     void lostChunksAreRequestedAgain() {
-        late.forget();
-        late.leaveThirdBehind();
-        long before = disk.written();
-        late.thirdReturns();
-        FOUNDERS.forEach(host -> late.stage.setLoss(host, "h3", 20));
+        NodeHost third = fetching();
+        long before = length(); // of its own
+        // The loss is brief, because a member changes its supplier after three failures, and then starts again.
+        FOUNDERS.forEach(host -> late.stage.setLoss(host, "h3", 100));
+        late.stage.runFor(500);
+        FOUNDERS.forEach(host -> late.stage.setLoss(host, "h3", 0));
+        late.await(() -> third.status().contains("a chunk was not received"));
         late.awaitCaughtUp(3);
         assertThat(disk.written() - before).isEqualTo(length());
     }
