@@ -27,6 +27,7 @@ import io.flotilla.sim.Stage;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -263,7 +264,8 @@ final class ShardStage {
                 group,
                 machine,
                 (g, command, store, update) -> around.update(g, command, store, () -> {
-                    if (command.copyBytes()[0] == Opcode.DELIVER.code()) {
+                    if (group != Shards.MAP_GROUP
+                            && Arrays.mismatch(command.copyBytes(), Opcode.DELIVER.toBytes()) == 1) {
                         receiverHasFormat4 =
                                 ShardState.decode(store.get(RowKeys.state())).isFormat4();
                     }
