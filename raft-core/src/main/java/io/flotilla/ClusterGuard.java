@@ -16,8 +16,25 @@ public interface ClusterGuard {
      * @param hasGroups whether its log store has ever had a replica
      * @param knownStore whether this host has accepted that log store before
      * @param guarded whether it has a guard too, and so can store an id
+     * @param hasMetCopy whether its recovery plan names this host as a survivor, and it has seen this host's log store
+     *     at a position that the store has never had. Since 0.10
+     * @param runsTwice whether this host is connected to a host with the same id and log store, but with another
+     *     cluster id. That connection may have broken unnoticed. Since 0.10
      */
-    record Peer(String hostId, @Nullable ClusterId cluster, boolean hasGroups, boolean knownStore, boolean guarded) {}
+    record Peer(
+            String hostId,
+            @Nullable ClusterId cluster,
+            boolean hasGroups,
+            boolean knownStore,
+            boolean guarded,
+            boolean hasMetCopy,
+            boolean runsTwice) {
+        /** Creates an instance without any sign of a copied directory. */
+        public Peer(
+                String hostId, @Nullable ClusterId cluster, boolean hasGroups, boolean knownStore, boolean guarded) {
+            this(hostId, cluster, hasGroups, knownStore, guarded, false, false);
+        }
+    }
 
     /** Returns the id for this host's handshakes, which must be durable; null if there is none yet. */
     @Nullable
@@ -25,6 +42,16 @@ public interface ClusterGuard {
 
     /** Whether this host belongs to no cluster yet. A client that knows its cluster then sends it no calls. */
     boolean isUnassigned();
+
+    /**
+     * Whether the recovery plan that has created the {@link #id} names this peer as a survivor; false if that is
+     * unknown. The peer gets the answer with each handshake.
+     *
+     * @since 0.10
+     */
+    default boolean isSurvivor(String hostId) {
+        return false;
+    }
 
     /**
      * Decides on a peer before the host records anything about it, and again when {@link #id} has changed.

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param seen the last position that the sender saw of the receiver's store, in any incarnation; {@link
  *     StorePoint#NONE} if none
  * @param cluster the id of the sender's cluster; null if it has none
+ * @param clusterFlags {@link #RECEIVER_SURVIVED} and {@link #SENDER_SUPERSEDED}; sent only with a cluster id
  */
 public record Handshake(
         int minVersion,
@@ -38,7 +39,14 @@ public record Handshake(
         String address,
         StorePoint store,
         StorePoint seen,
-        @Nullable ClusterId cluster) {
+        @Nullable ClusterId cluster,
+        int clusterFlags) {
+    /** Cluster flag: the recovery plan of the sender's generation names the receiver as a survivor. */
+    public static final int RECEIVER_SURVIVED = 1;
+
+    /** Cluster flag: the sender has met a later generation, and serves nothing. */
+    public static final int SENDER_SUPERSEDED = 2;
+
     /** Feature: supports membership changes and their log entries, and fetches snapshots. */
     public static final long MEMBERSHIP_CHANGES = 1;
 
@@ -111,6 +119,40 @@ public record Handshake(
 
     /** The only protocol version. */
     public static final int PROTOCOL_VERSION = 1;
+
+    /** Creates a handshake without cluster flags. */
+    public Handshake(
+            int minVersion,
+            int maxVersion,
+            String deployment,
+            String hostId,
+            long storeIncarnation,
+            long processIncarnation,
+            Lane lane,
+            int maxFrameBytes,
+            long features,
+            String targetHostId,
+            String address,
+            StorePoint store,
+            StorePoint seen,
+            @Nullable ClusterId cluster) {
+        this(
+                minVersion,
+                maxVersion,
+                deployment,
+                hostId,
+                storeIncarnation,
+                processIncarnation,
+                lane,
+                maxFrameBytes,
+                features,
+                targetHostId,
+                address,
+                store,
+                seen,
+                cluster,
+                0);
+    }
 
     /** Creates a handshake without a cluster id. */
     public Handshake(

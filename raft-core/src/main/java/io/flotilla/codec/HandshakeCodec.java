@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  *       then, from senders that know them:
  *       string address, i64 × 4 store, i64 × 4 seen         (StorePoint)
  *       string cluster                                      (ClusterId)
+ *       u8 clusterFlags, unless they are 0
  * </pre>
  */
 public final class HandshakeCodec {
@@ -58,6 +59,9 @@ public final class HandshakeCodec {
         }
         if (handshake.cluster() != null) {
             frame.appendString(handshake.cluster().toString(), Limits.MAX_NAME_BYTES);
+            if (handshake.clusterFlags() != 0) {
+                frame.appendByte(handshake.clusterFlags());
+            }
         }
         return frame.toArray();
     }
@@ -84,6 +88,7 @@ public final class HandshakeCodec {
         String address = more ? body.readString(Limits.MAX_NAME_BYTES) : "";
         StorePoint store = more ? body.readStorePoint() : StorePoint.NONE;
         StorePoint seen = more ? body.readStorePoint() : StorePoint.NONE;
+        ClusterId cluster = body.remaining() > 0 ? readCluster(body) : null;
         return new Handshake(
                 minVersion,
                 maxVersion,
@@ -98,7 +103,8 @@ public final class HandshakeCodec {
                 address,
                 store,
                 seen,
-                body.remaining() > 0 ? readCluster(body) : null);
+                cluster,
+                cluster != null && body.remaining() > 0 ? body.readByte() : 0);
     }
 
     private static @Nullable ClusterId readCluster(PayloadReader body) throws BadFrameException {

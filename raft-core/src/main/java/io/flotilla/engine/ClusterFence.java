@@ -3,13 +3,12 @@ package io.flotilla.engine;
 import io.flotilla.ClusterGuard;
 import io.flotilla.ClusterId;
 import io.flotilla.codec.Handshake;
-import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.spi.BadFrameException;
 import io.flotilla.spi.HandshakeRefusedException;
+import io.flotilla.spi.Transport.ConnectionInfo;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,20 +20,24 @@ final class ClusterFence {
     private record Accepted(Handshake handshake, @Nullable ClusterId under) {}
 
     private final ClusterGuard guard;
-    private final PeerIncarnations incarnations;
-    private final BooleanSupplier ownGroups;
+    private final Engine engine;
     /** By host id: the handshake of the connection on which its frames arrive. */
     private final Map<String, Accepted> inbound = new ConcurrentSkipListMap<>();
 
-    ClusterFence(ClusterGuard guard, PeerIncarnations incarnations, BooleanSupplier ownGroups) {
+    ClusterFence(ClusterGuard guard, Engine engine) {
         this.guard = guard;
-        this.incarnations = incarnations;
-        this.ownGroups = ownGroups;
+        this.engine = engine;
     }
 
     @Nullable
     ClusterId id() {
         return guard.id();
+    }
+
+    /** The cluster flags of this host's handshake to a peer. */
+    int flagsFor(String hostId) {
+        return (guard.isSurvivor(hostId) ? Handshake.RECEIVER_SURVIVED : 0)
+                | (guard.failure() != null ? Handshake.SENDER_SUPERSEDED : 0);
     }
 
     void checkHandshake(Handshake remote) throws HandshakeRefusedException {
@@ -55,7 +58,7 @@ final class ClusterFence {
     }
 
     void onRefused(String hostId, String text) {
-        guard.onRefused(hostId, text, ownGroups.getAsBoolean());
+        guard.onRefused(hostId, text, engine.hasHadReplica());
     }
 
     void checkFrame(String hostId) throws BadFrameException {
@@ -77,14 +80,26 @@ final class ClusterFence {
     }
 
     private @Nullable String admit(Handshake remote) {
-        boolean known = incarnations.latestStoreOf(remote.hostId()) == remote.storeIncarnation();
+        boolean known = engine.incarnations().latestStoreOf(remote.hostId()) == remote.storeIncarnation();
         return guard.admit(
                 new ClusterGuard.Peer(
                         remote.hostId(),
                         remote.cluster(),
                         !remote.wasNeverAMember(),
                         known,
-                        (remote.features() & Handshake.CLUSTER_IDS) != 0),
-                ownGroups.getAsBoolean());
+                        (remote.features() & Handshake.CLUSTER_IDS) != 0,
+                        (remote.clusterFlags() & Handshake.RECEIVER_SURVIVED) != 0
+                                && !engine.rollbackDetector().hasBeenAt(remote.seen()),
+                        known && isConnectedUnderAnotherId(remote)),
+                engine.hasHadReplica());
+    }
+
+    /** An established connection has passed the guard, so its peer had this host's cluster id. */
+    private boolean isConnectedUnderAnotherId(Handshake remote) {
+        if (Objects.equals(remote.cluster(), guard.id())) {
+            return false;
+        }
+        ConnectionInfo connection = engine.links().transport().connections().get(remote.hostId());
+        return connection != null && connection.connected();
     }
 }

@@ -46,7 +46,7 @@ final class InboundDispatcher implements TransportListener {
         this.identity = engine.identity();
         this.processIncarnation = processIncarnation;
         ClusterGuard guard = engine.clusterGuard();
-        this.fence = guard == null ? null : new ClusterFence(guard, engine.incarnations(), engine::hasHadReplica);
+        this.fence = guard == null ? null : new ClusterFence(guard, engine);
     }
 
     /**
@@ -88,7 +88,8 @@ final class InboundDispatcher implements TransportListener {
                 engine.addresses().ownAddress(),
                 engine.rollbackDetector().position(),
                 engine.rollbackDetector().lastSeenPosition(hostId),
-                fence == null ? null : fence.id()));
+                fence == null ? null : fence.id(),
+                fence == null ? 0 : fence.flagsFor(hostId)));
     }
 
     @Override

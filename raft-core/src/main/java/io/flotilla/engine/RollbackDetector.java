@@ -146,6 +146,11 @@ final class RollbackDetector implements LogWriter.Companion {
         return history.position();
     }
 
+    /** Whether this host's store has been at this position, as far as it can tell. */
+    boolean hasBeenAt(StorePoint point) {
+        return history.contains(point);
+    }
+
     /** The last position that this host has seen for a peer's store. */
     StorePoint lastSeenPosition(String otherHostId) {
         return seen.lastSeenPosition(otherHostId);
