@@ -6,11 +6,18 @@ import org.jspecify.annotations.Nullable;
  * A host that has answered {@link StoppedHost#probe}. Immutable.
  *
  * @param hostId its id
- * @param described whether it has told the other two values. A host without a {@link ClusterGuard}, or of a release
+ * @param described whether it has told the other values. A host without a {@link ClusterGuard}, or of a release
  *     before 0.9, does not
  * @param cluster its cluster's id; null if it has none
  * @param hasGroups whether its log store has ever had a replica
+ * @param superseded whether it has met a later generation of its cluster, and so serves nothing. Since 0.10; always
+ *     false for a host of an earlier release
  * @since 0.9
  */
 public record RunningPeer(
-        String hostId, boolean described, @Nullable ClusterId cluster, boolean hasGroups) {}
+        String hostId, boolean described, @Nullable ClusterId cluster, boolean hasGroups, boolean superseded) {
+    /** Creates an instance that is not superseded. */
+    public RunningPeer(String hostId, boolean described, @Nullable ClusterId cluster, boolean hasGroups) {
+        this(hostId, described, cluster, hasGroups, false);
+    }
+}

@@ -239,6 +239,46 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     /**
+     * Returns the groups that this host has recorded as destroyed, in ascending order.
+     *
+     * @since 0.10
+     */
+    public List<Long> destroyedGroups() {
+        return records.destroyedGroups();
+    }
+
+    /**
+     * Records that these groups are destroyed, although this host has replicas of them. Those no longer start, and keep
+     * their data until they are deleted. The host reports the destruction to its peers and to the group registry.
+     *
+     * @throws FlotillaException.UnknownGroup if this host has no replica of one of the groups
+     * @since 0.10
+     */
+    public void abandon(Collection<Long> groupIds) {
+        records.abandon(groupIds);
+    }
+
+    /**
+     * Forgets that these groups were destroyed, so that this host no longer destroys their replicas on other hosts, and
+     * can join them under a new replica id. Use it only if the history that has destroyed them is given up.
+     *
+     * @since 0.10
+     */
+    public void forgetDestruction(Collection<Long> groupIds) {
+        records.forgetDestruction(groupIds);
+    }
+
+    /**
+     * Forgets all tombstones of these groups, so that their ids can be used again. Use it only if the history that has
+     * created them is given up, and none of their replicas can run again.
+     *
+     * @since 0.10
+     */
+    public void forgetGroups(Collection<Long> groupIds) {
+        records.forgetGroups(groupIds);
+    }
+
+    /**
      * Returns the {@linkplain Groups#uid uid} of a group.
      *
      * @throws FlotillaException.UnknownGroup if this host has no replica of the group
@@ -322,15 +362,24 @@ public final class StoppedHost implements AutoCloseable {
 
     /**
      * Dials peers with this host's transport and certificate, and returns those that answer, ordered by id. It tries
-     * their advertised, configured and placed addresses, and skips a peer without any. Neither side records anything.
-     * This is the only method that uses the network.
+     * all their known addresses, and skips a peer without any. A peer is listed again for each address that gives
+     * another answer. Neither side records anything. Only the probes use the network.
      *
      * @param timeout the longest wait for all peers together
      * @throws FlotillaException.InvalidRequest if the transport cannot start, for example without its certificate
      * @since 0.9
      */
     public List<RunningPeer> probe(Collection<String> hostIds, Duration timeout) {
-        return hostIds.isEmpty() ? List.of() : new PeerProbe(host).run(hostIds, timeout);
+        return new PeerProbe(host).run(hostIds::contains, timeout);
+    }
+
+    /**
+     * As {@link #probe(Collection, Duration)}, for every peer of which this host knows an address.
+     *
+     * @since 0.10
+     */
+    public List<RunningPeer> probe(Duration timeout) {
+        return new PeerProbe(host).run(any -> true, timeout);
     }
 
     /** Returns the size of the log store. */

@@ -15,7 +15,7 @@ public final class RecordKeys {
     private static final String SNAPSHOT_PREFIX = "snapshot/";
     private static final String SETTINGS_PREFIX = "settings/";
     static final String FEATURES_PREFIX = "features/";
-    static final String DESTROYED_PREFIX = "destroyed/";
+    public static final String DESTROYED_PREFIX = "destroyed/";
     private static final String CLEANUP_PREFIX = "cleanup/";
     private static final String REBUILD_PREFIX = "rebuild/";
     private static final String AWAITED_PREFIX = "awaited/";

@@ -6,6 +6,7 @@ import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.identity.SeenStores;
 import io.flotilla.spi.WriteBatch;
 import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -76,6 +77,43 @@ public record OfflineRecords(StoredHost host) {
                 StoredHost.put(batch, RecordKeys.removedKey(groupId), tombstone);
                 StoredHost.put(batch, RecordKeys.destroyedKey(groupId), tombstone);
             }
+        }
+        save(batch);
+    }
+
+    public List<Long> destroyedGroups() {
+        host.requireOpen();
+        return host.records.keySet().stream()
+                .filter(key -> key.startsWith(RecordKeys.DESTROYED_PREFIX))
+                .map(key -> host.record(key, StoredRecord.RemovedRecord.class).groupId())
+                .sorted()
+                .toList();
+    }
+
+    public void abandon(Collection<Long> groupIds) {
+        WriteBatch batch = new WriteBatch();
+        for (long groupId : groupIds) {
+            StoredRecord.GroupRecord group = host.groupRecord(groupId);
+            StoredHost.put(
+                    batch,
+                    RecordKeys.destroyedKey(groupId),
+                    new StoredRecord.RemovedRecord(groupId, group.replicaId(), group.groupUid()));
+        }
+        save(batch);
+    }
+
+    /** The tombstone of the replica stays, so its id cannot start again with an empty log. */
+    public void forgetDestruction(Collection<Long> groupIds) {
+        WriteBatch batch = new WriteBatch();
+        groupIds.forEach(id -> batch.records().add(new WriteBatch.RecordWrite(RecordKeys.destroyedKey(id), null)));
+        save(batch);
+    }
+
+    public void forgetGroups(Collection<Long> groupIds) {
+        WriteBatch batch = new WriteBatch();
+        for (long groupId : groupIds) {
+            batch.records().add(new WriteBatch.RecordWrite(RecordKeys.destroyedKey(groupId), null));
+            batch.records().add(new WriteBatch.RecordWrite(RecordKeys.removedKey(groupId), null));
         }
         save(batch);
     }

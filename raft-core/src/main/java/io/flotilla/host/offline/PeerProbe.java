@@ -2,6 +2,7 @@ package io.flotilla.host.offline;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.RepairPlan;
 import io.flotilla.RunningPeer;
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HandshakeCodec;
@@ -18,31 +19,36 @@ import io.flotilla.spi.Transport;
 import io.flotilla.spi.TransportException;
 import io.flotilla.spi.TransportListener;
 import java.time.Duration;
-import java.util.Collection;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Dials peers under the name of a stopped host, and reads their handshakes. Its own handshake accepts no frames, so a
- * peer of any release records nothing about it. Used for one {@link #run}.
+ * peer of any release records nothing about it. Not thread safe.
  */
-public final class PeerProbe implements TransportListener {
+public final class PeerProbe {
     /** A transport must listen, but no peer should reach this one. */
     private static final String ANY_LOCAL_PORT = "127.0.0.1:0";
 
     private final StoredHost host;
     private final long store;
-    private final Map<String, CountDownLatch> ended = new ConcurrentSkipListMap<>();
-    private final SortedMap<String, RunningPeer> answers = new ConcurrentSkipListMap<>();
+
+    /** @param answer null if no such host has answered at the address */
+    private record Ended(
+            Round round, String hostId, @Nullable RunningPeer answer) {}
 
     public PeerProbe(StoredHost host) {
         host.requireOpen();
@@ -61,110 +67,170 @@ public final class PeerProbe implements TransportListener {
         return addresses;
     }
 
-    /** Blocks until each host has answered, or all its addresses have failed, or the timeout has passed. */
-    public List<RunningPeer> run(Collection<String> hostIds, Duration timeout) {
+    /**
+     * Blocks until each known address of the wanted hosts has answered or failed, or the timeout has passed.
+     *
+     * <p>A transport stops at the first address of a host that answers, and waits for one that hangs. But a copy of
+     * the host may run at another address. So each address of a host gets its own transport, and all dial at once.
+     */
+    public List<RunningPeer> run(Predicate<String> wanted, Duration timeout) {
+        SortedMap<String, Set<String>> addresses = knownAddresses();
+        addresses.keySet().removeIf(wanted.negate());
         SystemClock clock = new SystemClock();
-        try (Transport transport =
-                host.config.transport().create(host.config.deployment(), host.config.hostId(), ANY_LOCAL_PORT, clock)) {
-            SortedMap<String, List<String>> addresses = addressesOf(hostIds, transport);
-            addresses.keySet().forEach(hostId -> ended.put(hostId, new CountDownLatch(1)));
-            transport.setAllAddresses(addresses);
-            transport.start(this);
-            long deadlineNs = clock.nanoTime() + timeout.toNanos(); // loading TLS into a new JVM can take seconds
-            for (CountDownLatch each : ended.values()) {
-                var unused = each.await(deadlineNs - clock.nanoTime(), TimeUnit.NANOSECONDS);
+        BlockingQueue<Ended> ended = new LinkedBlockingQueue<>();
+        List<Round> rounds = new ArrayList<>();
+        try {
+            while (!addresses.isEmpty()) {
+                Round round = new Round(
+                        host.config
+                                .transport()
+                                .create(host.config.deployment(), host.config.hostId(), ANY_LOCAL_PORT, clock),
+                        ended);
+                rounds.add(round);
+                round.dialNextOf(addresses);
             }
-            return List.copyOf(answers.values());
+            long deadlineNs = clock.nanoTime() + timeout.toNanos(); // loading TLS into a new JVM can take seconds
+            Set<RunningPeer> answers = new LinkedHashSet<>();
+            while (rounds.stream().anyMatch(round -> !round.pending.isEmpty())) {
+                Ended dial = ended.poll(deadlineNs - clock.nanoTime(), TimeUnit.NANOSECONDS);
+                if (dial == null) {
+                    break;
+                } else if (dial.answer != null) {
+                    answers.add(dial.answer);
+                }
+                dial.round.stopDialling(dial.hostId);
+            }
+            return answers.stream()
+                    .sorted(Comparator.comparing(RunningPeer::hostId))
+                    .toList();
         } catch (TransportException e) {
-            throw new FlotillaException.InvalidRequest("cannot dial " + hostIds + ": " + e.getMessage(), e);
+            throw new FlotillaException.InvalidRequest(
+                    "cannot dial the peers of " + host.config.hostId() + ": " + e.getMessage(), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new FlotillaException.DeadlineExceeded(Outcome.NOT_APPLIED, "the calling thread was interrupted");
+        } finally {
+            rounds.forEach(round -> round.transport.close());
         }
     }
 
-    private SortedMap<String, List<String>> addressesOf(Collection<String> hostIds, Transport transport) {
-        SortedMap<String, String> placed = placedHosts(host);
-        SortedMap<String, List<String>> all = new TreeMap<>();
-        for (String hostId : hostIds) {
-            String key = AddressBook.key(hostId);
-            String advertised = host.records.containsKey(key)
-                    ? host.record(key, AddressRecord.class).address()
-                    : "";
-            List<String> usable = Stream.of(
-                            advertised,
-                            host.config.addresses().getOrDefault(hostId, ""),
-                            placed.getOrDefault(hostId, ""))
-                    .filter(address -> !address.isEmpty() && transport.refusal(address) == null)
-                    .distinct()
-                    .toList();
-            if (!usable.isEmpty() && !hostId.equals(host.config.hostId())) {
-                all.put(hostId, usable);
+    /** By peer: each address that the {@link AddressBook} could dial after a start. No set is empty. */
+    private SortedMap<String, Set<String>> knownAddresses() {
+        SortedMap<String, Set<String>> all = new TreeMap<>();
+        BiConsumer<String, String> add = (hostId, address) -> {
+            if (!address.isEmpty() && !hostId.equals(host.config.hostId())) {
+                all.computeIfAbsent(hostId, any -> new LinkedHashSet<>()).add(address);
             }
+        };
+        String prefix = AddressBook.key("");
+        host.records.keySet().stream()
+                .filter(key -> key.startsWith(prefix))
+                .forEach(key -> add.accept(
+                        key.substring(prefix.length()),
+                        host.record(key, AddressRecord.class).address()));
+        host.config.addresses().forEach(add);
+        placedHosts(host).forEach(add);
+        for (RepairPlan log : new OfflineRepair(host).plans()) {
+            log.before().members().values().forEach(member -> add.accept(member.hostId(), member.address()));
         }
         return all;
     }
 
-    @Override
-    public byte[] handshake(String hostId) {
-        return HandshakeCodec.encode(new Handshake(
-                Handshake.PROTOCOL_VERSION,
-                Handshake.PROTOCOL_VERSION,
-                host.config.deployment(),
-                host.config.hostId(),
-                store,
-                0,
-                Lane.MESSAGES,
-                0,
-                0,
-                hostId));
-    }
+    /** Dials at most one address of each host. */
+    private final class Round implements TransportListener {
+        final Transport transport;
+        /** By host id. Owned by the thread of {@link #run}. */
+        final Map<String, String> pending = new TreeMap<>();
 
-    @Override
-    public String accept(
-            DirectBuffer frame,
-            int offset,
-            int length,
-            @Nullable String expectedHostId,
-            @Nullable String certifiedHostId)
-            throws HandshakeRefusedException {
-        Handshake peer;
-        try {
-            peer = HandshakeCodec.decode(frame, offset, length);
-        } catch (BadFrameException e) {
-            throw new HandshakeRefusedException(Reason.MALFORMED, String.valueOf(e.getMessage()));
+        private final BlockingQueue<Ended> ended;
+
+        Round(Transport transport, BlockingQueue<Ended> ended) {
+            this.transport = transport;
+            this.ended = ended;
         }
-        if (!peer.hostId().equals(expectedHostId)) {
-            throw new HandshakeRefusedException(Reason.HOST, "host " + host.config.hostId() + " is stopped");
+
+        /** Takes the first address of each host out of {@code rest}. */
+        void dialNextOf(Map<String, Set<String>> rest) throws TransportException {
+            rest.forEach((hostId, addresses) -> {
+                String address = addresses.iterator().next();
+                addresses.remove(address);
+                if (transport.refusal(address) == null) {
+                    pending.put(hostId, address);
+                }
+            });
+            rest.values().removeIf(Set::isEmpty);
+            transport.setAddresses(new TreeMap<>(pending));
+            transport.start(this);
         }
-        onAnswer(new RunningPeer(peer.hostId(), true, peer.cluster(), !peer.wasNeverAMember()));
-        return peer.hostId();
-    }
 
-    /** A host checks the frame size only after the deployment, both ids and the certificate. */
-    @Override
-    public void onRefused(String hostId, Reason reason, String text) {
-        if (reason == Reason.LIMITS) {
-            onAnswer(new RunningPeer(hostId, false, null, false));
+        /** A probe displaces the peer's connection from a running host of the same name, so it must not be repeated. */
+        void stopDialling(String hostId) {
+            if (pending.remove(hostId) != null) {
+                transport.setAddresses(new TreeMap<>(pending));
+            }
         }
+
+        @Override
+        public byte[] handshake(String hostId) {
+            return HandshakeCodec.encode(new Handshake(
+                    Handshake.PROTOCOL_VERSION,
+                    Handshake.PROTOCOL_VERSION,
+                    host.config.deployment(),
+                    host.config.hostId(),
+                    store,
+                    0,
+                    Lane.MESSAGES,
+                    0,
+                    0,
+                    hostId));
+        }
+
+        @Override
+        public String accept(
+                DirectBuffer frame,
+                int offset,
+                int length,
+                @Nullable String expectedHostId,
+                @Nullable String certifiedHostId)
+                throws HandshakeRefusedException {
+            Handshake peer;
+            try {
+                peer = HandshakeCodec.decode(frame, offset, length);
+            } catch (BadFrameException e) {
+                throw new HandshakeRefusedException(Reason.MALFORMED, String.valueOf(e.getMessage()));
+            }
+            if (!peer.hostId().equals(expectedHostId)) {
+                throw new HandshakeRefusedException(Reason.HOST, "host " + host.config.hostId() + " is stopped");
+            }
+            boolean superseded = (peer.clusterFlags() & Handshake.SENDER_SUPERSEDED) != 0;
+            onAnswer(new RunningPeer(peer.hostId(), true, peer.cluster(), !peer.wasNeverAMember(), superseded));
+            return peer.hostId();
+        }
+
+        /** A host checks the frame size only after the deployment, both ids and the certificate. */
+        @Override
+        public void onRefused(String hostId, Reason reason, String text) {
+            if (reason == Reason.LIMITS) {
+                onAnswer(new RunningPeer(hostId, false, null, false));
+            }
+        }
+
+        private void onAnswer(RunningPeer peer) {
+            ended.add(new Ended(this, peer.hostId(), peer));
+        }
+
+        @Override
+        public void onUnreachable(String hostId) {
+            ended.add(new Ended(this, hostId, null));
+        }
+
+        @Override
+        public void onFrame(String fromHostId, DirectBuffer buffer, int offset, int length) {}
+
+        @Override
+        public void onFramesEnd() {}
+
+        @Override
+        public void onConnected(String hostId) {}
     }
-
-    private void onAnswer(RunningPeer peer) {
-        answers.put(peer.hostId(), peer);
-        onUnreachable(peer.hostId());
-    }
-
-    @Override
-    public void onUnreachable(String hostId) {
-        Objects.requireNonNull(ended.get(hostId)).countDown();
-    }
-
-    @Override
-    public void onFrame(String fromHostId, DirectBuffer buffer, int offset, int length) {}
-
-    @Override
-    public void onFramesEnd() {}
-
-    @Override
-    public void onConnected(String hostId) {}
 }
