@@ -12,6 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -23,10 +25,10 @@ import picocli.CommandLine.Parameters;
         description = {
             "Continue a cluster that has permanently lost a quorum.",
             "Stop all survivors, save flotilla inspect --json of each, and run this on each with all those files.",
-            "It dials the other servers, and refuses if one answers with its data."
+            "It dials all known servers, and refuses if one answers with its data, but without the plan."
         })
 final class RecoverCommand extends Action {
-    @Parameters(paramLabel = "FILE", arity = "1..*", description = "One for each survivor, in any order.")
+    @Parameters(paramLabel = "FILE", arity = "0..*", description = "One for each survivor, in any order.")
     List<Path> files = new ArrayList<>();
 
     @Mixin
@@ -44,13 +46,23 @@ final class RecoverCommand extends Action {
             names = "--keep",
             paramLabel = "SERVER",
             split = ",",
-            description = "Where two histories of a group both have writes, keep this survivor's. Of several, the first"
-                    + " that has one counts.")
+            description =
+                    "If the survivors have run apart, keep this survivor's side of all groups, and give up the other"
+                            + " side's writes and groups. Further names decide the groups that this leaves open.")
     List<String> keep = new ArrayList<>();
+
+    @Option(
+            names = "--withdraw",
+            description = "Take back this server's plan, if it has not started under it. Needs no files.")
+    boolean withdraw;
 
     @Override
     public Integer call() {
-        if (isGiven("--plan") && id.isBlank()) {
+        if (withdraw) {
+            return withdraw();
+        } else if (files.isEmpty()) {
+            throw new CommandLine.ParameterException(spec.commandLine(), "Missing required parameter: 'FILE'");
+        } else if (isGiven("--plan") && id.isBlank()) {
             throw new FlotillaException.InvalidRequest("--plan is empty; give the id that flotilla recover has shown");
         }
         ServerSettings settings = options.loadStopped(this);
@@ -69,6 +81,23 @@ final class RecoverCommand extends Action {
         return count(plan, Step.UNRECOVERABLE) == 0 ? 0 : Flotilla.PROBLEM;
     }
 
+    private int withdraw() {
+        if (!files.isEmpty() || !keep.isEmpty() || isGiven("--plan")) {
+            throw new FlotillaException.InvalidRequest(
+                    "--withdraw takes back the stored plan; give no files, --plan or --keep");
+        }
+        ServerSettings settings = options.loadStopped(this);
+        Optional<String> plan = StoppedServer.withdrawRecovery(settings);
+        print(
+                Map.of("withdrawn", plan.orElse("")),
+                plan.map(cluster -> "Server " + settings.id() + " no longer has plan " + cluster
+                                + ". Withdraw it on each survivor, and start them.")
+                        .orElse(
+                                "Nothing was changed: server " + settings.id()
+                                        + " has no plan that waits for a start. A plan under which it has started cannot be withdrawn."));
+        return plan.isPresent() ? 0 : Flotilla.PROBLEM;
+    }
+
     private int show(RecoveryPlan plan) {
         String risk = "each listed group loses the acknowledged writes that its chosen log lacks, and a group that only"
                 + " other servers had is lost whole. Servers other than " + plan.survivors()
@@ -78,7 +107,7 @@ final class RecoverCommand extends Action {
                 describe(plan),
                 "Nothing was changed: " + risk + ".",
                 count(plan, Step.UNDECIDED) > 0
-                        ? "Choose a history with --keep SERVER, and read the plan again."
+                        ? "Choose a side with --keep SERVER, and read the plan again."
                         : "To apply it, add --plan=" + plan.cluster() + " on each survivor.");
         return Flotilla.RISK;
     }
@@ -86,6 +115,7 @@ final class RecoverCommand extends Action {
     static List<Object> describe(RecoveryPlan plan) {
         long split = count(plan, Step.CHOOSE);
         long undecided = count(plan, Step.UNDECIDED);
+        long givenUp = count(plan, Step.GIVE_UP);
         long destroyed =
                 plan.groups().stream().filter(group -> isDestroyed(plan, group)).count();
         return List.of(
@@ -93,6 +123,7 @@ final class RecoverCommand extends Action {
                 count(plan, Step.KEEP) + " groups keep their majority, " + count(plan, Step.REPAIR) + " are repaired, "
                         + (split == 0 ? "" : split + " give up one of two histories, ")
                         + (undecided == 0 ? "" : undecided + " need your choice of a history, ")
+                        + (givenUp == 0 ? "" : givenUp + " of the other side are given up, ")
                         + (destroyed == 0 ? "" : destroyed + " were destroyed, ") + "and "
                         + plan.withoutCopy().size() + " have no usable copy.",
                 "",
@@ -113,7 +144,7 @@ final class RecoverCommand extends Action {
                         label(group.id()),
                         isDestroyed(plan, group)
                                 ? "destroyed"
-                                : group.step().name().toLowerCase(Locale.ROOT),
+                                : group.step().name().toLowerCase(Locale.ROOT).replace('_', ' '),
                         usable ? group.server() : "-",
                         usable ? group.lastTerm() : "-",
                         usable ? group.lastIndex() : "-",

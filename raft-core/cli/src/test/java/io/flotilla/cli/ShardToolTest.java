@@ -5,10 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.flotilla.ClusterClient;
 import io.flotilla.StoppedHost;
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.rocksdb.RocksDbStores;
 import io.flotilla.rocksdb.WriteView;
+import io.flotilla.server.ClusterAdmin;
 import io.flotilla.server.Inspection;
 import io.flotilla.server.RecoveryPlan;
 import io.flotilla.server.ServerSettings;
@@ -29,19 +31,24 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** The tool against real servers with shards on RocksDB. */
 @Tag("long")
 class ShardToolTest {
     private static final int KEYS = 1_000;
+    private static final int SPLIT_KEYS = 60;
 
     private final List<RocksDbStores> stores = new ArrayList<>();
 
@@ -196,6 +203,11 @@ class ShardToolTest {
             assertThat(run(tool, 0, "inspect", "--json")).isEqualTo(output);
             String apply = plan.replaceFirst("(?s).*(--plan=\\S+).*", "$1");
             run(tool, 0, "recover", file, apply);
+            assertThat(run(tool, 2, "recover", file, "--withdraw")).contains("give no files");
+            assertThat(run(tool, 0, "recover", "--withdraw")).contains("no longer has plan");
+            assertThat(run(tool, 1, "recover", "--withdraw")).contains("Nothing was changed");
+            assertThat(run(tool, 2, "recover")).contains("FILE");
+            run(tool, 0, "recover", file, apply);
             start(cluster, "b", "c", "a");
             assertThat(shards.read(keyOf(1), new byte[0], TIMEOUT).join()).isEqualTo(valueOf(1));
             run(tool, 0, "status", "--wait", "--timeout=1m");
@@ -256,6 +268,60 @@ class ShardToolTest {
                     .allSatisfy(i -> assertThat(
                                     shards.read(keyOf(i), new byte[0], TIMEOUT).join())
                             .isEqualTo(value));
+        }
+    }
+
+    static LongStream seeds() {
+        long first = Long.getLong("property.seed", 1);
+        return LongStream.range(first, first + Long.getLong("operator.seeds", 1));
+    }
+
+    /** The seed chooses both sizes and the kept side. The sides run one after the other, as with a broken link. */
+    @ParameterizedTest(name = "-Dproperty.seed={0}")
+    @MethodSource("seeds")
+    void keptSideHasAllItsWritesAfterResizesOnBothSides(long seed, @TempDir Path root) {
+        SplittableRandom random = new SplittableRandom(seed);
+        List<String> all = List.of("a", "b", "c");
+        try (TestCluster cluster = new TestCluster(root, "split", "a", "b", "c")) {
+            start(cluster, "a", "b", "c");
+            resizeAndWrite(cluster, all, 2, 0);
+            cluster.awaitReplicated();
+            cluster.stopAtOnce(all);
+
+            cluster.recover(List.of("c"));
+            start(cluster, "c");
+            try (ClusterClient client = cluster.connect(List.of("c"))) {
+                List.of("a", "b").forEach(id -> ClusterAdmin.of(client).remove(id, true, TIMEOUT, line -> {}));
+            }
+            resizeAndWrite(cluster, List.of("c"), random.nextBoolean() ? 1 : 3, 1);
+            cluster.stop("c");
+            start(cluster, "a", "b");
+            resizeAndWrite(cluster, List.of("a", "b"), random.nextBoolean() ? 1 : 3, 2);
+            cluster.stopAtOnce(List.of("a", "b"));
+
+            boolean keepsMajority = random.nextInt(3) > 0;
+            cluster.recover(all, keepsMajority ? "a" : "c");
+            all.forEach(id -> launch(cluster, id));
+            if (!keepsMajority) {
+                List.of("a", "b").forEach(id -> cluster.admin().readmit(id, TIMEOUT));
+            }
+            Shards shards = Shards.of(cluster.client());
+            shards.resize(4, TIMEOUT).join(); // it may meet the ids of the other side's groups
+            assertThat(IntStream.range(0, SPLIT_KEYS))
+                    .allSatisfy(i -> assertThat(
+                                    shards.read(keyOf(i), new byte[0], TIMEOUT).join())
+                            .containsExactly(keepsMajority ? 2 : 1));
+            cluster.awaitSettled();
+        }
+    }
+
+    private static void resizeAndWrite(TestCluster cluster, List<String> seeds, int groups, int value) {
+        try (ClusterClient client = cluster.connect(seeds)) {
+            Shards shards = Shards.of(client);
+            shards.resize(groups, TIMEOUT).join();
+            IntStream.range(0, SPLIT_KEYS)
+                    .forEach(i -> shards.propose(keyOf(i), new byte[] {(byte) value}, TIMEOUT)
+                            .join());
         }
     }
 

@@ -390,11 +390,12 @@ public final class ClusterServer implements AutoCloseable {
 
         /**
          * Opens the directory, and starts listening. Waits for no peer and no replica; {@link ClusterServer#ready}
-         * does.
+         * does. Only the first start under a {@link RecoveryPlan} waits, for up to ten seconds, for its dials to the
+         * other servers.
          *
          * @throws FlotillaException.BadDirectory if the directory is in use, belongs to another server, has an
          *     unfinished restore or one for other settings, lacks its log or has another, or is that of a host without
-         *     the group registry
+         *     the group registry; or if it has a new plan, but a server of an earlier generation still serves
          * @throws FlotillaException.InvalidRequest as {@link NodeHost#open} does
          */
         public ClusterServer start() {

@@ -2,6 +2,7 @@ package io.flotilla.server;
 
 import static io.flotilla.server.StoredCopy.BY_LOG;
 
+import io.flotilla.FlotillaException;
 import io.flotilla.server.RecoveryPlan.Step;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -20,30 +21,47 @@ import java.util.stream.Collectors;
  * one replica is repaired, and all others stay stopped.
  */
 final class GroupRecovery {
+    /** Those of the eligible copies. */
     final Histories histories;
+
     private final long id;
+    private final List<StoredCopy> all;
+    /** The copies from which the group may continue. The others are discarded. */
     private final List<StoredCopy> copies;
 
-    GroupRecovery(long id, List<StoredCopy> copies) {
+    private final KeptSide side;
+
+    GroupRecovery(long id, List<StoredCopy> all, KeptSide side) {
+        this.id = id;
+        this.all = all;
+        this.side = side;
+        this.copies = side.eligible(all);
+        this.histories = new Histories(copies);
         Map<Long, List<String>> byUid = new LinkedHashMap<>();
         copies.forEach(copy -> byUid.computeIfAbsent(copy.log().uid(), uid -> new ArrayList<>())
                 .add(copy.server()));
         if (byUid.size() > 1) {
-            throw GroupConflicts.conflict(id, byUid.values());
+            boolean split = copies.stream()
+                            .map(copy -> copy.owner().lastRanAs())
+                            .distinct()
+                            .count()
+                    > 1;
+            throw split
+                    ? new FlotillaException.InvalidRequest(Json.printable(
+                            "the servers " + byUid.values() + " have run apart, and have each created a group " + id
+                                    + "; choose one side with --keep SERVER"))
+                    : GroupConflicts.conflict(id, byUid.values());
         }
-        this.id = id;
-        this.copies = copies;
-        this.histories = new Histories(copies);
     }
 
-    /** For a group of the application. The operator's choice counts only if every history lacks some writes. */
+    /** For a group of the application. Without the operator's choice, one history must have all writes. */
     RecoveryPlan.Group decide(List<Inspection> keep) {
         if (!histories.isSplit()) {
             return ofOneHistory();
         }
         return histories
-                .complete()
-                .or(() -> histories.of(keep))
+                .of(keep)
+                .or(histories::complete)
                 .map(head -> continueWith(head, Optional.of(head)))
                 .orElseGet(() -> withoutChoice(Step.UNDECIDED, "each history has writes that another lacks"));
     }
@@ -81,7 +99,7 @@ final class GroupRecovery {
         Optional<StoredCopy> electable =
                 voting.stream().filter(copy -> canWin(copy, voting)).max(BY_LOG);
         if (electable.isPresent() && !needsRepair(electable.get(), voting, candidate)) {
-            boolean split = copies.stream().anyMatch(copy -> !copy.sharesHistory(reference));
+            boolean split = all.stream().anyMatch(copy -> !copy.sharesHistory(reference));
             return continuing(split ? Step.CHOOSE : Step.KEEP, electable.get(), current);
         }
         return candidate
@@ -120,23 +138,31 @@ final class GroupRecovery {
     private RecoveryPlan.Group continuing(Step step, StoredCopy chosen, List<StoredCopy> kept) {
         List<String> discards = new ArrayList<>();
         List<String> notes = new ArrayList<>();
-        if (chosen.missedRecovery() && !histories.isSplit()) {
+        Histories found = new Histories(all);
+        if (!side.includes(chosen.owner())) {
+            notes.add("the kept side has no usable copy, so this one may not fit the other groups");
+        }
+        if (chosen.missedRecovery() && !found.isSplit()) {
             notes.add(chosen.server() + " has missed a recovery, so it lacks any writes since then");
         }
         if (chosen.owner().disabled()) {
             notes.add(chosen.server() + " was rolled back, so it lacks any writes since then");
         }
-        for (StoredCopy copy : copies) {
+        for (StoredCopy copy : all) {
             if (copy.isOneOf(kept)) {
                 continue;
             }
             discards.add(copy.server());
-            if (BY_LOG.compare(copy, chosen) > 0 && !copy.isUsable()) {
+            if (copy.log().uid() != chosen.log().uid()) {
+                notes.add("another group with this id on " + copy.server() + " is given up");
+            } else if (BY_LOG.compare(copy, chosen) > 0 && !copy.isUsable()) {
                 notes.add("the newer log of " + copy.server() + " is given up: " + copy.flaw());
             } else if (!copy.sharesHistory(chosen) && copy.hasWritesBeyond(chosen)) {
                 notes.add("a repair separates the log of " + copy.server() + " (term "
                         + copy.log().lastTerm() + ", index " + copy.log().lastIndex()
                         + ") from this one, so its own writes are given up");
+            } else if (!copy.isOneOf(copies) && BY_LOG.compare(copy, chosen) > 0 && copy.hasWritesBeyond(chosen)) {
+                notes.add(copy.server() + " is not on the kept side, so its newer writes are given up");
             }
         }
         return new RecoveryPlan.Group(
@@ -147,7 +173,7 @@ final class GroupRecovery {
                 chosen.log().lastIndex(),
                 discards,
                 String.join("; ", notes),
-                histories.describe());
+                found.describe());
     }
 
     private RecoveryPlan.Group withoutChoice(Step step, String note) {

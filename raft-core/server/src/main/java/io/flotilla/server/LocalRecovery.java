@@ -9,11 +9,14 @@ import io.flotilla.StoppedHost;
 import io.flotilla.placement.Placement;
 import io.flotilla.server.ServerRecord.LogEnd;
 import io.flotilla.server.ServerRecord.Recovery;
+import io.flotilla.server.ServerRecord.StoredPlan;
+import io.flotilla.server.ServerRecord.Tombstones;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
@@ -33,8 +36,8 @@ record LocalRecovery(NodeHost host, ServerIdentity identity) {
     private static final Duration ASK = Duration.ofSeconds(2);
     private static final int GROUPS_AT_ONCE = 1_024;
 
-    /** Repairs the chosen replicas, and returns the record without them. */
-    static ServerRecord repair(StoppedHost stopped, ServerRecord record) {
+    /** Repairs the chosen replicas, and stores and returns the record without them. */
+    static ServerRecord repair(StoppedHost stopped, ServerRecord record, ServerSettings settings) {
         Recovery part = record.recovery();
         if (part == null) {
             return record;
@@ -57,6 +60,16 @@ record LocalRecovery(NodeHost host, ServerIdentity identity) {
                 discards.put(log.groupId(), LogEnd.of(log));
             }
         }
+        if (record.hasUnstartedPlan()) {
+            Tombstones changes =
+                    record.plan() == null ? Tombstones.NONE : record.plan().tombstones();
+            // No withdrawal may follow a partial repair.
+            record.withPlan(new StoredPlan(part.survivors(), null, changes)).write(settings);
+            stopped.forgetDestruction(changes.revived());
+            stopped.forgetGroups(changes.forgotten());
+            stopped.abandon(
+                    changes.abandoned().stream().filter(discards::containsKey).toList());
+        }
         due.forEach(stopped::repair);
         if (part.disabled() != null) {
             // The plan counts no vote of those servers: each of their copies is repaired by now, or stays stopped.
@@ -68,7 +81,19 @@ record LocalRecovery(NodeHost host, ServerIdentity identity) {
                 record.cluster(),
                 due.size(),
                 discards.size());
-        return record.withRecovery(part.started(discards, part.survivors()));
+        ServerRecord started = record.withRecovery(part.started(discards, part.survivors()));
+        return (record.hasUnstartedPlan()
+                        ? started.withPlan(new StoredPlan(part.survivors(), null, Tombstones.NONE))
+                        : started)
+                .write(settings);
+    }
+
+    /** Whether a log that the plan repairs has changed since, as after an interrupted start of release 0.9. */
+    static boolean hasChangedLogs(StoppedHost stopped, ServerRecord record) {
+        Map<Long, LogEnd> repairs = Objects.requireNonNull(record.recovery()).repairs();
+        return stopped.plans().stream()
+                .anyMatch(log ->
+                        repairs.containsKey(log.groupId()) && !LogEnd.of(log).equals(repairs.get(log.groupId())));
     }
 
     static boolean isAlone(RepairPlan log) {

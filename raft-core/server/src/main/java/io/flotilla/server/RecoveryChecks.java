@@ -2,15 +2,11 @@ package io.flotilla.server;
 
 import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
-import io.flotilla.RunningPeer;
-import io.flotilla.StoppedHost;
-import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 
 /** The checks before a server stores a plan. Each throws {@link FlotillaException.InvalidRequest} with the remedy. */
 record RecoveryChecks(RecoveryPlan plan) {
-    private static final Duration DIAL = Duration.ofSeconds(10);
     private static final String AGAIN =
             "stop all survivors, inspect each again, and repeat this on each with the new files";
 
@@ -42,7 +38,7 @@ record RecoveryChecks(RecoveryPlan plan) {
         if (!plan.cluster().equals(record.cluster()) || !plan.survivors().contains(record.id())) {
             return false;
         }
-        if (record.recovery() == null || record.recovery().lastRanAs() == null) {
+        if (!record.hasUnstartedPlan()) {
             throw refusal("server " + record.id() + " has already started under plan " + plan.cluster()
                     + ", so these files are outdated. To finish that recovery, just start it; for a new one, " + AGAIN);
         }
@@ -62,32 +58,6 @@ record RecoveryChecks(RecoveryPlan plan) {
         } else if (survivors.stream().noneMatch(own::hasSameLogs)
                 || !(next.equals(own.latestCluster()) || next.supersedes(own.latestCluster()))) {
             throw refusal("the directory of " + server + " has changed since its file was written; " + AGAIN);
-        }
-    }
-
-    /**
-     * Refuses the plan if a "lost" server runs, unless that server has no groups or has joined this plan's cluster.
-     * Blocks.
-     */
-    void requireLostServersDown(StoppedHost host) {
-        ClusterId next = ClusterId.parse(plan.cluster());
-        List<RunningPeer> running = host.probe(plan.lost(), DIAL);
-        List<String> withData = running.stream()
-                .filter(peer -> peer.hasGroups() && !next.equals(peer.cluster()))
-                .filter(peer -> peer.cluster() == null || peer.cluster().base().equals(next.base()))
-                .map(RunningPeer::hostId)
-                .toList();
-        List<String> unknown = running.stream()
-                .filter(peer -> !peer.described())
-                .map(RunningPeer::hostId)
-                .toList();
-        if (!withData.isEmpty()) {
-            throw refusal("the plan calls the servers " + withData + " lost, but they are running with their data. If"
-                    + " the cluster has a quorum, it needs no recovery: start this server. Otherwise stop them, inspect"
-                    + " them, and add their files; leave one out only to give up its data");
-        } else if (!unknown.isEmpty()) {
-            throw refusal("the plan calls the servers " + unknown + " lost, but they are running, on a release that"
-                    + " cannot say whether they have data; stop them, and add the file of each server with data");
         }
     }
 

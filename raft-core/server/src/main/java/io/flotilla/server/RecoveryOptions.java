@@ -6,11 +6,13 @@ import java.util.Objects;
 /**
  * The operator's choices and checks for {@link StoppedServer#recover}. Immutable.
  *
- * @param keep survivors, in order of preference. A group whose histories each have writes that the others lack
- *     continues with the history of the first listed survivor that has one. Give every survivor the same list
+ * @param keep survivors, in order of preference. The first names the side that is kept: the survivors that last ran
+ *     under its cluster id. Every group continues from that side's copies, and the groups that only another side has
+ *     created are {@linkplain RecoveryPlan.Step#GIVE_UP given up}. If that leaves a group with several histories, the
+ *     first listed survivor that has one decides. Give every survivor the same list
  * @param plan the {@link RecoveryPlan#cluster} of the only plan that may be applied; empty for any
- * @param dialsLost whether to dial the plan's lost servers, for up to ten seconds, and to refuse the plan if one
- *     answers with its data
+ * @param dialsLost whether to dial all known servers, for up to ten seconds, and to refuse the plan if one answers with
+ *     its data, but without this plan
  * @since 0.9
  */
 public record RecoveryOptions(List<String> keep, String plan, boolean dialsLost) {

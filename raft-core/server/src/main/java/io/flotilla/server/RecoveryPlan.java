@@ -41,7 +41,14 @@ public record RecoveryPlan(
          *
          * @since 0.9
          */
-        UNDECIDED
+        UNDECIDED,
+        /**
+         * Only a side that {@link RecoveryOptions#keep} gives up knows it. It is destroyed once its servers have
+         * started, and its id cannot be used again.
+         *
+         * @since 0.10
+         */
+        GIVE_UP
     }
 
     /**

@@ -56,12 +56,14 @@ final class RecoveryPlanner {
                 .sorted(Comparator.comparing(Inspection::server))
                 .toList();
         ClusterId newest = requireOneCluster(survivors);
-        SortedMap<Long, RecoveryPlan.Group> groups = decideAll(
-                copiesOf(survivors),
-                keep.stream().map(server -> requireSurvivor(server, survivors)).toList());
+        List<Inspection> preferred =
+                keep.stream().map(server -> requireSurvivor(server, survivors)).toList();
+        KeptSide side = new KeptSide(survivors, keep);
+        SortedMap<Long, RecoveryPlan.Group> groups = decideAll(copiesOf(survivors), preferred, side);
         requireUsable("the metadata group", groups.get(Placement.METADATA_GROUP));
         requireUsable("the servers' group", groups.get(ReservedGroups.SERVERS));
-        List<Long> destroyed = destroyedGroups(groups.keySet(), survivors);
+        List<Long> destroyed =
+                groups.keySet().stream().filter(side::hasDestroyed).toList();
         destroyed.forEach(id -> groups.computeIfPresent(id, (any, group) -> asDestroyed(group)));
         List<RecoveryPlan.Group> steps = List.copyOf(groups.values());
         String digest = Inspection.digestOf(List.of(
@@ -94,13 +96,15 @@ final class RecoveryPlanner {
 
     /** Decides the system groups last, because they continue on the servers whose application writes are kept. */
     private static SortedMap<Long, RecoveryPlan.Group> decideAll(
-            SortedMap<Long, List<StoredCopy>> copies, List<Inspection> keep) {
+            SortedMap<Long, List<StoredCopy>> copies, List<Inspection> keep, KeptSide side) {
         SortedMap<Long, RecoveryPlan.Group> groups = new TreeMap<>();
         Map<String, Inspection> preferred = new LinkedHashMap<>();
         keep.forEach(each -> preferred.put(each.server(), each));
         copies.forEach((id, all) -> {
-            if (!ReservedGroups.contains(id)) {
-                GroupRecovery group = new GroupRecovery(id, all);
+            if (side.lacks(id)) {
+                groups.put(id, givenUp(id, all));
+            } else if (!ReservedGroups.contains(id)) {
+                GroupRecovery group = new GroupRecovery(id, all, side);
                 groups.put(id, group.decide(keep));
                 group.histories
                         .complete()
@@ -108,19 +112,20 @@ final class RecoveryPlanner {
                         .ifPresent(head -> preferred.putIfAbsent(head.server(), head.owner()));
             }
         });
-        copies.forEach((id, all) ->
-                groups.computeIfAbsent(id, any -> new GroupRecovery(id, all).follow(List.copyOf(preferred.values()))));
+        copies.forEach((id, all) -> groups.computeIfAbsent(
+                id, any -> new GroupRecovery(id, all, side).follow(List.copyOf(preferred.values()))));
         return groups;
     }
 
-    /** One survivor's record suffices, because each server reports its destroyed groups to a repaired registry. */
-    private static List<Long> destroyedGroups(Set<Long> withCopy, List<Inspection> survivors) {
-        return survivors.stream()
-                .flatMap(each -> Objects.requireNonNullElse(each.destroyed(), List.<Long>of()).stream())
-                .filter(withCopy::contains)
-                .distinct()
-                .sorted()
-                .toList();
+    private static RecoveryPlan.Group givenUp(long id, List<StoredCopy> copies) {
+        return new RecoveryPlan.Group(
+                id,
+                Step.GIVE_UP,
+                "",
+                0,
+                0,
+                copies.stream().map(StoredCopy::server).toList(),
+                "the kept side does not know this group, so it is destroyed with its writes");
     }
 
     private static RecoveryPlan.Group asDestroyed(RecoveryPlan.Group group) {

@@ -59,8 +59,12 @@ final class ServerDirectory {
         try (StoppedHost host = StoppedHost.open(config)) {
             record.requireStore(settings, host.storeIncarnation());
             // Read again under the lock, so that no newer plan is overwritten.
-            return LocalRecovery.repair(host, Objects.requireNonNull(ServerRecord.read(settings)))
-                    .write(settings);
+            ServerRecord current = Objects.requireNonNull(ServerRecord.read(settings));
+            if (current.hasUnstartedPlan()) {
+                RunningServers.find(host, Objects.requireNonNull(current.clusterId()))
+                        .requireNoneForStart(settings.id());
+            }
+            return LocalRecovery.repair(host, current, settings);
         }
     }
 

@@ -20,7 +20,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Owns the {@link ServerRecord} of a running server, and decides which peers belong to its cluster. An id is durable
  * before any peer or client learns it. A server with groups that meets a later generation of its cluster serves
- * nothing until a recovery plan has reached that generation. Thread safe.
+ * nothing until a recovery plan has reached that generation, unless it can tell that the generation runs on copied
+ * directories. Thread safe.
  */
 final class ServerIdentity implements ClusterGuard {
     private static final Logger LOG = LoggerFactory.getLogger(ServerIdentity.class);
@@ -36,6 +37,9 @@ final class ServerIdentity implements ClusterGuard {
 
     private static final Pattern OUTDATED_REFUSAL = Pattern.compile("server (.+?)" + OUTDATED + "([0-9a-f-]+);");
 
+    /** Part of the protocol: it marks the refusal of a server that only passes the later generation on. */
+    private static final String PASSED_ON = ". This refusal is passed on by a server that has met that cluster";
+
     private record Refusal(String text, long atNs) {}
 
     private final ServerSettings settings;
@@ -47,6 +51,9 @@ final class ServerIdentity implements ClusterGuard {
      * generation. Guarded by refusals.
      */
     private final Map<String, Long> strangers = new TreeMap<>();
+
+    /** The last generation that a copy of this server's directory is known to have joined. */
+    private volatile @Nullable ClusterId ofCopy;
 
     private volatile ServerRecord record;
     private volatile @Nullable ClusterId id;
@@ -151,6 +158,12 @@ final class ServerIdentity implements ClusterGuard {
     }
 
     @Override
+    public boolean isSurvivor(String hostId) {
+        ServerRecord.StoredPlan plan = record.plan();
+        return plan != null && plan.survivors().contains(hostId);
+    }
+
+    @Override
     public boolean mayStart(long groupId, long replicaId) {
         return later == null
                 && !record.isSuperseded(groupId, replicaId)
@@ -172,6 +185,11 @@ final class ServerIdentity implements ClusterGuard {
         noteStranger(hostId, text);
         Matcher refusal = OUTDATED_REFUSAL.matcher(text);
         if (ownGroups && refusal.lookingAt() && refusal.group(1).equals(settings.id())) {
+            // A direct refusal comes from a known address of a peer. A copy does not run there, so this server may
+            // be the one that has returned from a volume snapshot.
+            if (text.contains(PASSED_ON) && refusal.group(2).equals(String.valueOf(ofCopy))) {
+                return;
+            }
             try {
                 meet(ClusterId.parse(refusal.group(2)));
             } catch (FlotillaException.InvalidRequest e) {
@@ -208,7 +226,15 @@ final class ServerIdentity implements ClusterGuard {
     @Override
     public @Nullable String admit(Peer peer, boolean ownGroups) {
         ClusterId theirs = peer.cluster();
-        if (theirs != null && !ownGroups) {
+        if (theirs != null && isCopy(peer, theirs)) {
+            String refusal = "a server " + peer.hostId() + " of the recovered cluster " + theirs
+                    + " is refused, because"
+                    + " it seems to run on a copy of a directory of cluster " + id + "; stop the servers on copies, and"
+                    + " restore a backup under a new deployment instead. If that recovery is the real one, stop server "
+                    + settings.id();
+            report("copy of " + peer.hostId(), refusal); // the original keeps its own entry, and is no stranger
+            return refusal;
+        } else if (theirs != null && !ownGroups) {
             try {
                 update(now -> follows(now, theirs) ? now.withCluster(theirs) : now);
             } catch (FlotillaException e) {
@@ -221,6 +247,21 @@ final class ServerIdentity implements ClusterGuard {
         report(peer.hostId(), refusal);
         noteStranger(peer.hostId(), refusal);
         return refusal;
+    }
+
+    /**
+     * Whether a peer's later generation runs on copies. After a forgotten step, no other instance of this server has
+     * run, and no server runs twice. A connection may have broken unnoticed, so that sign is not remembered.
+     */
+    private boolean isCopy(Peer peer, ClusterId theirs) {
+        ClusterId own = id;
+        if (own == null || later != null || !theirs.supersedes(own)) {
+            return false;
+        }
+        if (peer.hasMetCopy()) {
+            ofCopy = theirs;
+        }
+        return theirs.equals(ofCopy) || (peer.runsTwice() && peer.hasGroups());
     }
 
     /** A directory without groups joins the first cluster that it reaches, and that cluster's later generations. */
@@ -236,7 +277,9 @@ final class ServerIdentity implements ClusterGuard {
         if (met != null) {
             // The rest of the former majority may not reach the recovered servers, so it is told here.
             boolean alsoOutdated = theirs != null && peer.hasGroups() && met.supersedes(theirs);
-            return describeOutdated(alsoOutdated ? peer.hostId() : settings.id(), met);
+            return alsoOutdated
+                    ? describeOutdated(peer.hostId(), met) + PASSED_ON
+                    : describeOutdated(settings.id(), met);
         } else if (own == null) {
             return theirs == null || isMemberWithoutId(peer, theirs) ? null : describeMissingId(settings.id(), theirs);
         } else if (own.generation() > 0 && !peer.guarded()) {

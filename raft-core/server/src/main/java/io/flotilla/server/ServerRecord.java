@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  *     later than its own
  * @param store the incarnation of its log store; null until it has reached its cluster under release 0.9
  * @param contents by group: the extensions' last description of its data; null if there is none
+ * @param plan null unless release 0.10 or later has applied the plan of {@code cluster} to this directory
  */
 record ServerRecord(
         int format,
@@ -41,18 +42,22 @@ record ServerRecord(
         @Nullable Boolean initializing,
         @Nullable String laterCluster,
         @Nullable Long store,
-        @Nullable Map<Long, String> contents) {
+        @Nullable Map<Long, String> contents,
+        @Nullable StoredPlan plan) {
     static final String NAME = "server.json";
     static final String LOG_DIRECTORY = "log";
     private static final int FORMAT = 1;
-    /** Enough for the recovery of 100,000 replicas. */
-    private static final int MAX_BYTES = 16 << 20;
+    /** Enough for the recovery of 100,000 replicas, and for the record before it. */
+    private static final int MAX_BYTES = 48 << 20;
 
     /** The same fields, after a recovery. Release 0.7 must refuse it, because it would join the former majority. */
     private static final int RECOVERED_FORMAT = 2;
 
     /** The format of a record with a {@code laterCluster}. Release 0.8 must refuse it, or would serve stale data. */
     private static final int SUPERSEDED_FORMAT = 3;
+
+    /** The format while a plan has tombstones to change. Release 0.9 must refuse it, or would destroy kept groups. */
+    private static final int TOMBSTONES_FORMAT = 4;
 
     enum Origin {
         NEW,
@@ -132,6 +137,37 @@ record ServerRecord(
         }
     }
 
+    /**
+     * The parts of a plan that release 0.9 does not store.
+     *
+     * @param survivors all that the plan names. They stay for as long as the generation does
+     * @param previous the record that a withdrawal restores; null once a start has begun to change the log store
+     * @param tombstones the changes that the first start makes
+     */
+    record StoredPlan(List<String> survivors, @Nullable ServerRecord previous, Tombstones tombstones) {
+        StoredPlan {
+            survivors = List.copyOf(survivors);
+            Objects.requireNonNull(tombstones, "tombstones");
+        }
+    }
+
+    /**
+     * How a server that is not on the {@link KeptSide} adopts that side's set of groups.
+     *
+     * @param abandoned the groups that only its side has created, and that it records as destroyed
+     * @param revived the kept groups that only its side has destroyed
+     * @param forgotten the groups that only its side has created and destroyed. The kept side may use their ids again
+     */
+    record Tombstones(List<Long> abandoned, List<Long> revived, List<Long> forgotten) {
+        static final Tombstones NONE = new Tombstones(List.of(), List.of(), List.of());
+
+        Tombstones {
+            abandoned = List.copyOf(abandoned);
+            revived = List.copyOf(revived);
+            forgotten = List.copyOf(forgotten);
+        }
+    }
+
     /** A replica and its last entry, when a recovery was planned. */
     record LogEnd(long replicaId, long term, long index) {
         static LogEnd of(RepairPlan log) {
@@ -154,6 +190,7 @@ record ServerRecord(
                 origin,
                 origin == Origin.ADOPTED,
                 restore,
+                null,
                 null,
                 null,
                 null,
@@ -183,9 +220,9 @@ record ServerRecord(
                             + " aside only as flotilla status advises for this server",
                     e);
         }
-        if (found.format < FORMAT || found.format > SUPERSEDED_FORMAT) {
+        if (found.format < FORMAT || found.format > TOMBSTONES_FORMAT) {
             throw new FlotillaException.BadDirectory(
-                    file + " has format " + found.format + ", not 1 to 3; use the release that wrote it", null);
+                    file + " has format " + found.format + ", not 1 to 4; use the release that wrote it", null);
         }
         if (!settings.deployment().equals(found.deployment) || !settings.id().equals(found.id)) {
             throw new FlotillaException.BadDirectory(
@@ -256,7 +293,8 @@ record ServerRecord(
                 next,
                 laterCluster,
                 store,
-                contents);
+                contents,
+                plan);
     }
 
     @Nullable
@@ -264,7 +302,7 @@ record ServerRecord(
         return cluster == null ? null : ClusterId.parse(cluster);
     }
 
-    /** Also clears the later cluster, which {@code next} must have reached. */
+    /** Also clears the stored plan, and the later cluster, which {@code next} must have reached. */
     ServerRecord withCluster(ClusterId next) {
         int nextFormat = next.generation() == 0 ? FORMAT : RECOVERED_FORMAT;
         return new ServerRecord(
@@ -280,7 +318,8 @@ record ServerRecord(
                 initializing,
                 null,
                 store,
-                contents);
+                contents,
+                null);
     }
 
     ServerRecord withLaterCluster(ClusterId later) {
@@ -310,7 +349,8 @@ record ServerRecord(
                 initializing,
                 later,
                 incarnation,
-                byGroup);
+                byGroup,
+                plan);
     }
 
     ServerRecord withBootstrapStores(BootstrapStores stores) {
@@ -327,7 +367,8 @@ record ServerRecord(
                 initializing,
                 laterCluster,
                 store,
-                contents);
+                contents,
+                plan);
     }
 
     ServerRecord withRecovery(Recovery rest) {
@@ -344,7 +385,47 @@ record ServerRecord(
                 initializing,
                 laterCluster,
                 store,
-                contents);
+                contents,
+                plan);
+    }
+
+    /** Call after {@link #withCluster}. */
+    ServerRecord withPlan(StoredPlan next) {
+        int nextFormat = next.tombstones.equals(Tombstones.NONE) ? RECOVERED_FORMAT : TOMBSTONES_FORMAT;
+        return new ServerRecord(
+                nextFormat,
+                deployment,
+                id,
+                origin,
+                joined,
+                restore,
+                cluster,
+                bootstrapStores,
+                recovery,
+                initializing,
+                laterCluster,
+                store,
+                contents,
+                next);
+    }
+
+    /** Whether the server has a plan, and has not started under it. */
+    boolean hasUnstartedPlan() {
+        return recovery != null && recovery.lastRanAs != null;
+    }
+
+    /** Returns the record as it was before any unstarted plan; null if that cannot be restored. */
+    @Nullable
+    ServerRecord beforePlan() {
+        if (recovery == null || recovery.lastRanAs == null) {
+            return this;
+        } else if (plan != null) {
+            return plan.previous;
+        }
+        // Earlier releases overwrite the stopped copies and the later generation. Only a first plan had none to lose.
+        return Objects.requireNonNull(clusterId()).generation() == 1
+                ? withCluster(ClusterId.parse(recovery.lastRanAs)).withRecovery(recovery.started(Map.of(), List.of()))
+                : null;
     }
 
     /** Whether a recovery has replaced this replica with another server's. */

@@ -317,10 +317,12 @@ record StatusPoll(ServerParts server, LocalReport local) {
             return "Every known group runs without it, but a recovery can forget groups. If it is refused, stop it."
                     + " If flotilla inspect on it lists a plain group that flotilla groups lacks, and that you have not"
                     + " destroyed, include it in flotilla recover; otherwise move its directories aside and start it."
+                    + " Keep them, because they may have newer writes than the cluster."
                     + " If its disk is lost, start it on a new one";
         }
         return "Every group runs without it, so if it is refused or its disk is lost, move its directories"
-                + " aside and start it, or remove it";
+                + " aside and start it, or remove it. Keep them if it has run apart from this cluster, because they may"
+                + " then have newer writes";
     }
 
     /** Whether each group of the registry runs, and no extension has a problem, such as data in a forgotten group. */

@@ -15,6 +15,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -101,6 +102,9 @@ public final class StoppedServer {
      * nothing until then, and is refused afterwards. A plan from new inspections replaces an unfinished one. It also
      * lets a server serve again that was disabled, or has met a later generation of its cluster.
      *
+     * <p>That start first dials the other servers, and fails while one of an earlier generation serves. Until it
+     * succeeds, the plan can be {@linkplain #withdrawRecovery withdrawn}.
+     *
      * @param survivors one for each server that has kept its data, in any order
      * @throws FlotillaException.InvalidRequest if an inspection is repeated or of another cluster, this server's is
      *     missing or outdated, no survivor has the metadata group or the servers' group, or a group is {@link
@@ -115,7 +119,7 @@ public final class StoppedServer {
      * As {@link #recover(ServerSettings, Collection)}, with the operator's choices and checks.
      *
      * @throws FlotillaException.InvalidRequest also if the plan is not the wanted one, a server to keep is no survivor,
-     *     or a lost server answers with its data
+     *     or a server answers with its data, but without this plan
      * @since 0.9
      */
     public static RecoveryPlan recover(
@@ -130,22 +134,53 @@ public final class StoppedServer {
         checks.requireId(options.plan());
         try (StoppedHost host = open(settings)) {
             ServerRecord record = ServerRecord.read(settings);
-            if (record != null && checks.isStoredIn(record)) {
-                return plan;
+            ClusterId next = ClusterId.parse(plan.cluster());
+            Inspection own = record != null && checks.isStoredIn(record) ? null : Inspection.of(host, settings, record);
+            if (own != null) {
+                checks.requireCurrent(own, survivors);
             }
-            Inspection own = Inspection.of(host, settings, record);
-            checks.requireCurrent(own, survivors);
             if (options.dialsLost()) {
-                checks.requireLostServersDown(host);
+                RunningServers.find(host, next).requireNoneForPlan(plan, record != null && record.hasUnstartedPlan());
             }
-            if (stores) {
+            if (stores && own != null) {
                 checks.requireDecided();
-                Objects.requireNonNull(record)
-                        .withCluster(ClusterId.parse(plan.cluster()))
+                ServerRecord before = Objects.requireNonNull(record);
+                var tombstones = new KeptSide(survivors, options.keep()).tombstonesOf(own, host.destroyedGroups());
+                before.withCluster(next)
                         .withRecovery(RecoveryPlanner.partOf(plan, own, survivors))
+                        .withPlan(new ServerRecord.StoredPlan(plan.survivors(), before.beforePlan(), tombstones))
                         .write(settings);
             }
             return plan;
+        }
+    }
+
+    /**
+     * Takes back the plan that {@link #recover} has stored, so that the server starts as it would have without any.
+     * Call it on each survivor that has the plan. It uses no network.
+     *
+     * @return the {@link RecoveryPlan#cluster} of that plan; empty if the server has no plan that waits for a start
+     * @throws FlotillaException.InvalidRequest if a start has begun to carry out the plan, or release 0.9 has stored it
+     *     for a generation above 1. Nothing has changed then
+     * @since 0.10
+     */
+    public static Optional<String> withdrawRecovery(ServerSettings settings) {
+        try (StoppedHost host = open(settings)) {
+            ServerRecord record = ServerRecord.read(settings);
+            if (record == null || !record.hasUnstartedPlan()) {
+                return Optional.empty();
+            }
+            ServerRecord before = record.beforePlan();
+            if (before == null || LocalRecovery.hasChangedLogs(host, record)) {
+                throw new FlotillaException.InvalidRequest(
+                        "plan " + record.cluster() + " cannot be withdrawn from server "
+                                + settings.id()
+                                + ", because a start has begun to carry it out, or an earlier release has stored it"
+                                + " without the state before it. If the cluster runs without this server, do as flotilla status"
+                                + " advises for it. Otherwise stop all servers, and inspect and recover them again");
+            }
+            before.write(settings);
+            return Optional.of(Objects.requireNonNull(record.cluster()));
         }
     }
 

@@ -10,6 +10,9 @@ import static org.awaitility.Awaitility.await;
 import io.flotilla.ClusterClient;
 import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
+import io.flotilla.GroupState;
+import io.flotilla.Groups;
+import io.flotilla.NodeHost;
 import io.flotilla.server.ServerSettings.BootstrapMode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -47,6 +50,7 @@ final class ErringOperator implements AutoCloseable {
         this.random = random;
         this.cluster = new TestCluster(root, "orders", "a", "b", "c");
         this.obedient = new ObedientOperator(cluster, counts);
+        cluster.checkInterval = Duration.ofSeconds(2);
         ALL.forEach(cluster::address);
     }
 
@@ -57,6 +61,8 @@ final class ErringOperator implements AutoCloseable {
                 "one server runs unmounted", this::runUnmounted,
                 "leftover disk", this::mountLeftover,
                 "removed name", this::removeAndReadmit,
+                "drill on copies", this::drillOnCopies,
+                "majority returns before the first start", this::returnBeforeFirstStart,
                 "quorum loss", this::loseQuorum));
     }
 
@@ -67,6 +73,8 @@ final class ErringOperator implements AutoCloseable {
                 () -> returnMajority(survivorsWithAllGroups()),
                 "last copy returns",
                 () -> returnMajority(survivorsWithoutAGroup()),
+                "split with new and destroyed groups",
+                this::changeGroupsOnBothSides,
                 "volume snapshots",
                 this::restoreVolumes,
                 "copy cannot open",
@@ -106,6 +114,11 @@ final class ErringOperator implements AutoCloseable {
 
     /** Waits until all five serve, and checks the invariant with the client that has run all along. */
     void settle() {
+        for (String id : cluster.running()) {
+            assertThat(cluster.server(id).health().problems())
+                    .as("the background check")
+                    .noneMatch(line -> line.contains(" differ: "));
+        }
         cluster.awaitStatus(status -> status.servers().size() == ALL.size()
                 && status.isHealthy()
                 && status.moving() + status.plannedMoves() == 0
@@ -207,7 +220,7 @@ final class ErringOperator implements AutoCloseable {
         if (early.size() == 1) {
             assertThatThrownBy(() -> recover(first, files, replicated)).hasMessageContaining("has changed since");
         } else if (random.nextBoolean()) {
-            start(survivors); // the second has no plan
+            survivors.forEach(cluster::start); // the second has no plan
             tryNewClient(survivors);
             cluster.stopAtOnce(wiped);
             cluster.stopAtOnce(survivors);
@@ -251,7 +264,9 @@ final class ErringOperator implements AutoCloseable {
             counts.giveUp(replicated, () -> {
                 start(lost);
                 tryNewClient(lost);
+                cluster.stopAtOnce(lost); // stands for a link that is down during the survivors' first start
                 start(survivors);
+                start(lost);
                 lost.forEach(id -> awaitProblem(cluster.server(id), "from before the recovery"));
             });
         } else {
@@ -263,6 +278,95 @@ final class ErringOperator implements AutoCloseable {
         restart(lost);
         requireNoAcknowledgement(lost);
         obedient.resolve(lost, survivors.get(0), replicated);
+    }
+
+    /** Copies of all directories are recovered beside the cluster. The invariant: the cluster keeps serving. */
+    private void drillOnCopies() {
+        ClusterId before = cluster.server("a").clusterId().orElseThrow();
+        cluster.stopAtOnce(ALL);
+        try (TestCluster drill = cluster.copy(root.resolve("drill"), ALL)) {
+            List<String> order = shuffled(INITIAL);
+            start(ALL);
+            assertThatThrownBy(() -> drill.recover(shuffled(ALL))).hasMessageContaining("are running");
+            List<Inspection> files = drill.inspect(ALL);
+            ALL.forEach(id -> StoppedServer.recover(drill.settings(id).build(), files));
+            assertThatThrownBy(() -> drill.start(shuffled(ALL).get(0))).hasMessageContaining("are running");
+
+            cluster.stopAtOnce(ALL); // stands for a network without a route, which opens later
+            shuffled(ALL).forEach(drill::start);
+            drill.awaitSettled();
+            drill.stopAtOnce(ALL);
+            drill.startWithRouteTo(cluster, order.get(0));
+            start(ALL);
+            cluster.awaitWarning(order.get(1), "seems to run on a copy");
+            await().atMost(TIMEOUT).until(() -> incrementAll(cluster.client(), SHORT));
+        }
+        requireCluster(before);
+    }
+
+    /** The invariant: a plan that has not started stops no server, and costs no write. */
+    private void returnBeforeFirstStart() {
+        ClusterId before = cluster.server("a").clusterId().orElseThrow();
+        List<String> survivors = shuffled(ALL).subList(0, 2);
+        cluster.stopAtOnce(ALL);
+        cluster.recover(survivors);
+        start(othersThan(survivors));
+        tryNewClient(othersThan(survivors));
+        for (String id : survivors) {
+            assertThatThrownBy(() -> cluster.start(id)).hasMessageContaining("flotilla recover --withdraw");
+            assertThat(StoppedServer.withdrawRecovery(cluster.settings(id).build()))
+                    .isPresent();
+            cluster.start(id);
+        }
+        requireCluster(before);
+    }
+
+    private void requireCluster(ClusterId expected) {
+        for (String id : ALL) {
+            cluster.server(id).ready(TIMEOUT).join();
+            assertThat(cluster.server(id).clusterId()).contains(expected);
+        }
+    }
+
+    /**
+     * Both sides of a split create and destroy groups, as resizes do. The invariant: exactly the kept side's groups
+     * exist afterwards, with its writes.
+     */
+    private void changeGroupsOnBothSides() {
+        long old = GROUPS + 1;
+        long ofMinority = GROUPS + 2;
+        long ofMajority = GROUPS + 3;
+        cluster.server("a").createGroup(old, TIMEOUT).join();
+        cluster.write(old);
+        Map<Long, Long> replicated = awaitReplicated();
+        List<String> minority = survivorsWithAllGroups();
+        List<String> majority = othersThan(minority);
+        counts.giveUp(replicated, () -> {
+            recoverWithoutTheOthers(minority, replicated);
+            start(minority);
+            NodeHost apart = cluster.server(minority.get(0)).host();
+            apart.groups().forceDestroy(old, TIMEOUT).join();
+            apart.groups().create(ofMinority, TIMEOUT).join();
+            cluster.stopAtOnce(minority);
+
+            start(majority);
+            NodeHost kept = cluster.server(majority.get(0)).host();
+            kept.groups().create(ofMajority, TIMEOUT).join();
+            kept.propose(ofMajority, new byte[1], TIMEOUT).join();
+            cluster.stopAtOnce(majority);
+
+            assertThat(cluster.recover(shuffled(ALL), majority.get(0)).groups())
+                    .filteredOn(group -> group.step() == RecoveryPlan.Step.GIVE_UP)
+                    .extracting(RecoveryPlan.Group::id)
+                    .containsExactly(ofMinority);
+        });
+        start(ALL);
+        settle();
+        assertThat(List.of(cluster.count(old), cluster.count(ofMajority))).containsOnly(1L);
+        Groups groups = cluster.server("a").host().groups();
+        assertThat(groups.state(ofMinority, TIMEOUT).join()).isEqualTo(GroupState.DESTROYED);
+        groups.destroy(old, TIMEOUT).join();
+        groups.destroy(ofMajority, TIMEOUT).join();
     }
 
     private void recoverWithoutTheOthers(List<String> survivors, Map<Long, Long> replicated) {

@@ -30,6 +30,7 @@ record ObedientOperator(TestCluster cluster, AcknowledgedCounts counts) {
             boolean forgotten =
                     advice.contains("lists a plain group that flotilla groups lacks") && hasUnlistedGroup(id, trusted);
             if (WIPE.matcher(advice).find() || (advice.contains("move its directories aside") && !forgotten)) {
+                assertThat(advice).contains("newer writes");
                 giveUp(id, advice);
             } else {
                 assertThat(advice).contains("include it in flotilla recover");
@@ -97,7 +98,9 @@ record ObedientOperator(TestCluster cluster, AcknowledgedCounts counts) {
                 .filter(each -> !each.cluster().isEmpty())
                 .map(Inspection::server)
                 .toList();
-        RecoveryPlan plan = cluster.recover(withData, trusted);
+        boolean asks = RecoveryPlanner.plan(cluster.inspect(withData), List.of()).groups().stream()
+                .anyMatch(group -> group.step() == RecoveryPlan.Step.UNDECIDED);
+        RecoveryPlan plan = asks ? cluster.recover(withData, trusted) : cluster.recover(withData);
         assertThat(plan.withoutCopy()).isEmpty();
         counts.onForced(plan, replicated);
         all.forEach(cluster::start);

@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -51,7 +52,7 @@ class RecoveryPlannerTest {
         // last command on d, on e, --keep, step, chosen
         "15, 9, , REPAIR, d",
         "9, 15, , REPAIR, e",
-        "15, 9, e, REPAIR, d",
+        "15, 9, e, REPAIR, e",
         "9, 9, , REPAIR, e",
         "15, 10, , UNDECIDED, ''",
         "15, 10, d, REPAIR, d",
@@ -73,7 +74,7 @@ class RecoveryPlannerTest {
                 .containsExactly(
                         new RecoveryPlan.History(List.of("d"), 9, 11, onD > 9),
                         new RecoveryPlan.History(List.of("e"), 9, 11, onE > 9));
-        assertThat(group.note().contains("its own writes are given up")).isEqualTo(keep != null && onD > 9 && onE > 9);
+        assertThat(group.note().contains("its own writes are given up")).isEqualTo(keep != null);
     }
 
     @Test
@@ -97,6 +98,51 @@ class RecoveryPlannerTest {
         assertThat(plan(List.of(d, e)).groups())
                 .extracting(RecoveryPlan.Group::server)
                 .containsOnly("d");
+    }
+
+    @Test
+    void keptSideDecidesWhichGroupsExist() {
+        // e's side has destroyed group 2, created 3, and created and destroyed 4. Only it has a copy of 5.
+        Inspection d = side("d", List.of(1L, 2L, 5L), List.of(6L), 1, 2);
+        Inspection e = side("e", List.of(1L, 3L, 5L, 6L), List.of(2L, 4L), 1, 3, 5, 6);
+
+        RecoveryPlan plan = RecoveryPlanner.plan(List.of(d, e), List.of("d"));
+
+        assertDecision(plan.groups().get(1), Step.REPAIR, "d");
+        assertDecision(plan.groups().get(2), Step.GIVE_UP, "", "e");
+        assertDecision(plan.groups().get(3), Step.REPAIR, "e");
+        assertThat(plan.groups().get(3).note()).contains("the kept side has no usable copy");
+        assertThat(plan.destroyed()).containsExactly(6L);
+        assertThat(plan.withoutCopy()).isEmpty();
+        KeptSide kept = new KeptSide(List.of(d, e), List.of("d"));
+        assertThat(kept.tombstonesOf(e, List.of(2L, 4L)))
+                .isEqualTo(new ServerRecord.Tombstones(List.of(3L), List.of(2L), List.of(4L)));
+        assertThat(kept.tombstonesOf(d, List.of(6L))).isEqualTo(ServerRecord.Tombstones.NONE);
+        assertThat(plan(List.of(d, e)).groups())
+                .as("without a choice")
+                .noneMatch(group -> group.step() == Step.GIVE_UP);
+    }
+
+    @Test
+    void keptSideWinsOverANewerLogOfTheSameHistory() {
+        Inspection d = server("d", CLUSTER, log("d", 3, 9, "ade"));
+        Inspection e = server("e", CLUSTER + "-1-" + CLUSTER, log("e", 4, 20, "ade"));
+
+        RecoveryPlan.Group group =
+                RecoveryPlanner.plan(List.of(d, e), List.of("d")).groups().get(0);
+
+        assertDecision(group, Step.REPAIR, "d", "e");
+        assertThat(group.note()).contains("e is not on the kept side");
+    }
+
+    @Test
+    void groupThatBothSidesHaveCreatedNeedsTheOperator() {
+        Inspection d = server("d", CLUSTER, log("d", 3, 9, "d"));
+        Inspection e = server("e", CLUSTER + "-1-" + CLUSTER, replica(1, "e", 3, 9, "", 8, "e"));
+
+        assertRefused("choose one side with --keep", d, e);
+        assertDecision(
+                RecoveryPlanner.plan(List.of(d, e), List.of("e")).groups().get(0), Step.KEEP, "e", "d");
     }
 
     @Test
@@ -310,6 +356,19 @@ class RecoveryPlannerTest {
                         groups,
                         List.of(),
                         contents)
+                .sealed();
+    }
+
+    /** A server that was recovered alone, with its registry and the groups of which it has copies. */
+    private static Inspection side(String id, List<Long> groups, List<Long> destroyed, long... copies) {
+        List<Inspection.Replica> all = LongStream.concat(
+                        LongStream.of(copies), LongStream.of(ClusterServer.SERVER_GROUP, Placement.METADATA_GROUP))
+                .mapToObj(group -> replica(group, id, 3, 9, "", 7, "abcde"))
+                .toList();
+        String cluster = CLUSTER + "-1-" + id.repeat(16);
+        return new Inspection(
+                        1, "orders", cluster, cluster, id, 5, false, all, "", "", List.of(), groups, destroyed,
+                        List.of())
                 .sealed();
     }
 

@@ -60,8 +60,9 @@ class RecoveryTest {
         assertThat(cluster.server("a").warnings()).as("after the dial").isEmpty();
 
         RecoveryPlan needless = StoppedServer.recover(cluster.settings("c").build(), cluster.inspect(List.of("c")));
+        cluster.stopAtOnce(MAJORITY); // as if c could not reach them at its first start
         cluster.start("c");
-        MAJORITY.forEach(id -> awaitProblem(cluster.server(id), "from before the recovery"));
+        MAJORITY.forEach(id -> awaitProblem(cluster.start(id), "from before the recovery"));
         assertServesNothing("a");
         cluster.stopAtOnce(ALL);
         MAJORITY.forEach(cluster::start);
@@ -147,7 +148,8 @@ class RecoveryTest {
         cluster.recover(MAJORITY, "a");
         MAJORITY.forEach(cluster::start);
         assertThat(List.of(cluster.count(1), cluster.count(2), cluster.count(3)))
-                .containsExactly(3L, 1L, 1L);
+                .as("b's write to group 3 is given up with its side")
+                .containsExactly(3L, 1L, 0L);
     }
 
     @Test

@@ -27,6 +27,7 @@ class ServerFormatsTest {
                         null,
                         null,
                         null,
+                        null,
                         null),
                 """
                 {"format":1,"deployment":"d","id":"a","origin":"RESTORED","joined":true,\
@@ -63,6 +64,7 @@ class ServerFormatsTest {
                         null,
                         null,
                         null,
+                        null,
                         null),
                 """
                 {"format":2,"deployment":"d","id":"a","origin":"RESTORED","joined":true,"restore":{"backupId":"b1",\
@@ -84,7 +86,20 @@ class ServerFormatsTest {
         String id = "0123456789abcdef";
         var recovery = new ServerRecord.Recovery(Map.of(), Map.of(), List.of("a"), 1, id, List.of("b"));
         ServerRecord record = new ServerRecord(
-                        1, "d", "a", ServerRecord.Origin.NEW, true, null, id, null, recovery, null, null, null, null)
+                        1,
+                        "d",
+                        "a",
+                        ServerRecord.Origin.NEW,
+                        true,
+                        null,
+                        id,
+                        null,
+                        recovery,
+                        null,
+                        null,
+                        null,
+                        null,
+                        null)
                 .withLaterCluster(ClusterId.parse(id + "-1-" + id))
                 .withStore(5)
                 .withContents(Map.of(7L, "keys"));
@@ -93,6 +108,37 @@ class ServerFormatsTest {
                 "recovery":{"repairs":{},"discards":{},"survivors":["a"],"metadataRepairs":1,\
                 "lastRanAs":"0123456789abcdef","disabled":["b"]},"laterCluster":"0123456789abcdef-1-0123456789abcdef",\
                 "store":5,"contents":{"7":"keys"}}""");
+    }
+
+    @Test
+    void fieldsOfRelease010() {
+        String id = "0123456789abcdef";
+        ServerRecord before = new ServerRecord(
+                1, "d", "a", ServerRecord.Origin.NEW, true, null, id, null, null, null, null, null, null, null);
+        var tombstones = new ServerRecord.Tombstones(List.of(1L), List.of(2L), List.of(3L));
+        ServerRecord planned = before.withCluster(ClusterId.parse(id + "-1-" + id));
+        assertPinned(planned.withPlan(new ServerRecord.StoredPlan(List.of("a"), before, tombstones)), """
+                {"format":4,"deployment":"d","id":"a","origin":"NEW","joined":true,\
+                "cluster":"0123456789abcdef-1-0123456789abcdef","plan":{"survivors":["a"],\
+                "previous":{"format":1,"deployment":"d","id":"a","origin":"NEW","joined":true,\
+                "cluster":"0123456789abcdef"},"tombstones":{"abandoned":[1],"revived":[2],"forgotten":[3]}}}""");
+        assertThat(planned.withPlan(new ServerRecord.StoredPlan(List.of("a"), before, ServerRecord.Tombstones.NONE))
+                        .format())
+                .isEqualTo(2);
+    }
+
+    @Test
+    void onlyAFirstPlanOfRelease09CanBeWithdrawn() {
+        String id = "0123456789abcdef";
+        ServerRecord before = new ServerRecord(
+                1, "d", "a", ServerRecord.Origin.NEW, true, null, id, null, null, null, null, null, null, null);
+        ServerRecord planned =
+                before.withRecovery(new ServerRecord.Recovery(Map.of(), Map.of(), List.of("a"), 1, id, null));
+
+        assertThat(planned.withCluster(ClusterId.parse(id + "-1-" + id)).beforePlan())
+                .isEqualTo(before);
+        assertThat(planned.withCluster(ClusterId.parse(id + "-2-" + id)).beforePlan())
+                .isNull();
     }
 
     @Test

@@ -106,7 +106,39 @@ class ServerIdentityTest {
         assertThat(restarted.failure())
                 .contains("server own has data from before the recovery to cluster " + id("a2c"));
         assertThat(restarted.admit(new ClusterGuard.Peer("peer", id("a"), true, true, true), true))
-                .startsWith("server peer has data from before the recovery to cluster " + id("a2c") + ";");
+                .startsWith("server peer has data from before the recovery to cluster " + id("a2c") + ";")
+                .endsWith("passed on by a server that has met that cluster");
+    }
+
+    @Test
+    void generationOfACopyIsRefusedAlsoWhenAPeerPassesItOn(@TempDir Path root) {
+        ServerIdentity identity = identityIn(root, "a");
+        String outdated = "server own has data from before the recovery to cluster " + id("a1c") + ";";
+
+        assertThat(identity.admit(new ClusterGuard.Peer("b", id("a1c"), true, true, true, true, false), true))
+                .contains("a copy");
+        assertThat(identity.admit(new ClusterGuard.Peer("c", id("a1c"), true, true, true), true))
+                .contains("a copy");
+        assertThat(identity.isStranger("b")).isFalse();
+        identity.onRefused(
+                "d", outdated + " stop it. This refusal is passed on by a server that has met that cluster", true);
+        assertThat(identity.failure()).isNull();
+
+        identity.onRefused("b", outdated + " stop it", true);
+        assertThat(identity.failure())
+                .as("after that generation has answered at a peer's own address")
+                .isNotNull();
+    }
+
+    @Test
+    void peerThatSeemedToRunTwiceStopsTheServerOnceItsOldConnectionHasEnded(@TempDir Path root) {
+        ServerIdentity identity = identityIn(root, "a");
+
+        identity.admit(new ClusterGuard.Peer("b", id("a1c"), true, true, true, false, true), true);
+        assertThat(identity.failure()).isNull();
+
+        identity.admit(new ClusterGuard.Peer("b", id("a1c"), true, true, true), true);
+        assertThat(identity.failure()).isNotNull();
     }
 
     @Test

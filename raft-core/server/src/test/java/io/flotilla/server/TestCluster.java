@@ -67,6 +67,8 @@ public final class TestCluster implements AutoCloseable {
 
     public int replicas = 3;
 
+    public Duration checkInterval = Duration.ofDays(1);
+
     private final Path root;
     private final String deployment;
     private final List<String> members;
@@ -127,6 +129,29 @@ public final class TestCluster implements AutoCloseable {
         }
     }
 
+    /** Returns a cluster with its own addresses, on copies of the directories of these stopped servers. */
+    public TestCluster copy(Path to, List<String> ids) {
+        TestCluster copy = new TestCluster(to, deployment, members.toArray(String[]::new));
+        copy.bootstrap = bootstrap;
+        IoUtil.ensureDirectoryExists(to.toFile(), "the copies");
+        ids.forEach(id -> copyDirectory(id, copy.directory(id)));
+        return copy;
+    }
+
+    /** Starts a copied server with the addresses of the original's initial members in its settings. */
+    public ClusterServer startWithRouteTo(TestCluster original, String id) {
+        Map<String, String> initial = new TreeMap<>();
+        members.forEach(member -> initial.put(member, member.equals(id) ? address(id) : original.address(member)));
+        return start(settings(id).initialMembers(initial).build());
+    }
+
+    /** Waits until a running server has this warning. */
+    public void awaitWarning(String id, String text) {
+        await().atMost(TIMEOUT)
+                .untilAsserted(
+                        () -> assertThat(server(id).warnings().toString()).contains(text));
+    }
+
     /** The ids of the servers that run. */
     public List<String> running() {
         return List.copyOf(running.keySet());
@@ -171,6 +196,7 @@ public final class TestCluster implements AutoCloseable {
                 .listenAddress(address(id))
                 .bootstrap(bootstrap)
                 .replicas(replicas)
+                .checkInterval(checkInterval)
                 .initialMembers(initial);
     }
 
