@@ -3,6 +3,7 @@ package io.flotilla.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.ClusterId;
+import io.flotilla.model.StorePoint;
 import io.flotilla.spi.BadFrameException;
 import java.nio.charset.StandardCharsets;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -24,5 +25,22 @@ class ClusterHandshakeTest {
         assertThat(HandshakeCodec.decode(new UnsafeBuffer(frame), 0, frame.length)
                         .cluster())
                 .hasToString(id);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    void flagsFollowTheIdInOneByte(int flags) throws BadFrameException {
+        byte[] frame = HandshakeCodec.encode(withFlags(flags));
+        assertThat(frame)
+                .hasSize(HandshakeCodec.encode(withFlags(0)).length + 1)
+                .endsWith((byte) flags);
+        assertThat(HandshakeCodec.decode(new UnsafeBuffer(frame), 0, frame.length))
+                .isEqualTo(withFlags(flags));
+    }
+
+    private static Handshake withFlags(int flags) {
+        ClusterId id = ClusterId.parse("0123456789abcdef");
+        return new Handshake(
+                1, 1, "orders", "a", 1, 2, Lane.MESSAGES, 3, 0, "b", "", StorePoint.NONE, StorePoint.NONE, id, flags);
     }
 }

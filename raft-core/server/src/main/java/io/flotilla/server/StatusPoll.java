@@ -317,11 +317,11 @@ record StatusPoll(ServerParts server, LocalReport local) {
             return "Every known group runs without it, but a recovery can forget groups. If it is refused, stop it."
                     + " If flotilla inspect on it lists a plain group that flotilla groups lacks, and that you have not"
                     + " destroyed, include it in flotilla recover; otherwise move its directories aside and start it."
-                    + " Keep them, because they may have newer writes than the cluster."
+                    + " Do not delete them, because they may have newer writes than the cluster."
                     + " If its disk is lost, start it on a new one";
         }
         return "Every group runs without it, so if it is refused or its disk is lost, move its directories"
-                + " aside and start it, or remove it. Keep them if it has run apart from this cluster, because they may"
+                + " aside and start it, or remove it. Do not delete them if it has run apart from this cluster, because they may"
                 + " then have newer writes";
     }
 

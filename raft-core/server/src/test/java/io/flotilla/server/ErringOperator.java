@@ -336,6 +336,7 @@ final class ErringOperator implements AutoCloseable {
         long old = GROUPS + 1;
         long ofMinority = GROUPS + 2;
         long ofMajority = GROUPS + 3;
+        long reused = GROUPS + 4;
         cluster.server("a").createGroup(old, TIMEOUT).join();
         cluster.write(old);
         Map<Long, Long> replicated = awaitReplicated();
@@ -347,6 +348,12 @@ final class ErringOperator implements AutoCloseable {
             NodeHost apart = cluster.server(minority.get(0)).host();
             apart.groups().forceDestroy(old, TIMEOUT).join();
             apart.groups().create(ofMinority, TIMEOUT).join();
+            apart.groups().create(reused, TIMEOUT).join();
+            apart.groups().destroy(reused, TIMEOUT).join();
+            await().atMost(TIMEOUT)
+                    .until(() -> minority.stream()
+                            .flatMap(id -> cluster.server(id).host().groups().recorded().stream())
+                            .noneMatch(replica -> replica.groupId() == reused));
             cluster.stopAtOnce(minority);
 
             start(majority);
@@ -365,8 +372,10 @@ final class ErringOperator implements AutoCloseable {
         assertThat(List.of(cluster.count(old), cluster.count(ofMajority))).containsOnly(1L);
         Groups groups = cluster.server("a").host().groups();
         assertThat(groups.state(ofMinority, TIMEOUT).join()).isEqualTo(GroupState.DESTROYED);
-        groups.destroy(old, TIMEOUT).join();
-        groups.destroy(ofMajority, TIMEOUT).join();
+        groups.create(reused, TIMEOUT).join();
+        assertThat(cluster.write(reused)).isEqualTo(1);
+        List.of(old, ofMajority, reused)
+                .forEach(id -> groups.destroy(id, TIMEOUT).join());
     }
 
     private void recoverWithoutTheOthers(List<String> survivors, Map<Long, Long> replicated) {
