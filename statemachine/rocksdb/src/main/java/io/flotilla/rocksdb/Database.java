@@ -325,12 +325,14 @@ final class Database implements AutoCloseable, Reclaimer.Owner {
     }
 
     /**
-     * Builds or enlarges the {@link KeyFilter} if gets need that. Only the default order of keys has equal bytes for
-     * equal keys. Blocks.
+     * Builds, enlarges or drops the {@link KeyFilter}, as the gets need. Only the default order of keys has equal bytes
+     * for equal keys. Blocks.
      */
     void buildFilter() {
         if (rows.filter.mayGrow()) {
             whileOpen(() -> rows.filter.grow(db));
+        } else if (rows.filter.isIdle()) {
+            whileOpen(rows.filter::drop);
         }
         if (rows.filter.isWanted() && warnings.isEmpty()) {
             whileOpen(() -> rows.filter.buildIfWorthwhile(db, diskBytes(), this::isStopped));
@@ -380,9 +382,15 @@ final class Database implements AutoCloseable, Reclaimer.Owner {
                     db.abortAllCompactions();
                     db.resumeAllCompactions();
                 });
+                requeueCompactions();
                 aborting.set(false);
             });
         }
+    }
+
+    /** RocksDB does not queue an aborted compaction again, until the next {@link #relieve} sets its options. */
+    private synchronized void requeueCompactions() {
+        switchedOff = null;
     }
 
     /** Starts the time after which {@link #endStall} acts. Thread safe. */

@@ -55,9 +55,8 @@ final class KeyFilter {
     private static final int MIN_WORDS = 8;
     private static final int MAX_WORDS = 1 << 27;
 
-    // A small database grows fast, so it gets this much in addition, and at most this share of the room.
-    private static final int SPARE_WORDS = 32 << 10;
-    private static final int SPARE_SHARE = 64;
+    /** A filter that has answered no get for this many looks, about ten minutes, gives its heap back. */
+    static final int MAX_IDLE_LOOKS = 1_200;
 
     // What a scan passes in the time of one get, and the least number of gets that start one.
     private static final int KEYS_PER_GET = 16;
@@ -118,6 +117,7 @@ final class KeyFilter {
     // Only builds use these fields, and they run one at a time.
     private long scannedKeys;
     private long readsAtLastLook;
+    private int idleLooks;
 
     KeyFilter(RowBudget budget) {
         this.budget = budget;
@@ -163,11 +163,17 @@ final class KeyFilter {
         Built now = built;
         boolean used = isUsed;
         isUsed = false;
+        idleLooks = used || now == null ? 0 : idleLooks + 1;
         return used
                 && now != null
                 && now.layers.size() < MAX_LAYERS
                 && now.newest().bitsPerKey() < LAYER_BITS_PER_KEY
                 && now.newest().bitsPerKey() >= FULL_BITS_PER_KEY; // a full layer would spoil the filter until a scan
+    }
+
+    /** Whether a filter exists, and {@link #mayGrow} has long found it unused. */
+    boolean isIdle() {
+        return idleLooks >= MAX_IDLE_LOOKS;
     }
 
     /** Adds a layer, which needs no scan, unless most keys of the filter are deleted or the budget is short. */
@@ -204,6 +210,7 @@ final class KeyFilter {
             return;
         }
         absentReads.set(0);
+        readsAtLastLook = 0;
         Built old = built;
         double oldBitsPerKey = old == null ? 0 : old.newest().bitsPerKey();
         long room = budget.filterRoom() + (old == null ? 0 : old.heapBytes());
@@ -229,7 +236,7 @@ final class KeyFilter {
     }
 
     private static long wordsFor(long keys, long roomWords) {
-        long generous = Math.min(SPARE_WORDS, roomWords / SPARE_SHARE) + keys * GENEROUS_BITS_PER_KEY / Long.SIZE;
+        long generous = keys * GENEROUS_BITS_PER_KEY / Long.SIZE;
         long wanted = MIN_WORDS + Math.max(keys * NEW_BITS_PER_KEY / Long.SIZE, Math.min(generous, roomWords / 3));
         return Math.min(wanted, Math.min(MAX_WORDS, roomWords));
     }

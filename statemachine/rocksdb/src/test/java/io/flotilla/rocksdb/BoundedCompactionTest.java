@@ -143,6 +143,30 @@ class BoundedCompactionTest extends Replicas {
     }
 
     @Test
+    void stallEndsAlthoughItsCompactionWasAborted() throws Exception {
+        RateLimiter reads = closeLater(new RateLimiter(100_000, 10_000, 10, RateLimiterMode.READS_ONLY));
+        RocksDbStores stores = measuredStores(options -> options.setRateLimiter(reads)
+                .setCompactionReadaheadSize(0)
+                .setWriteBufferSize(4 << 20)
+                .setLevel0FileNumCompactionTrigger(2)
+                .setLevel0SlowdownWritesTrigger(2)
+                .setLevel0StopWritesTrigger(2));
+        Replica replica = open(stores, "a");
+        Database database = database(stores);
+        for (int file = 0; file < 2; file++) {
+            replica.fill(0, 30_000, 10);
+            database.flush();
+        }
+        SOON.until(() -> reads.getTotalBytesThrough() > 0);
+
+        database.abortCompactions(Runnable::run);
+        reads.setBytesPerSecond(1L << 30);
+
+        SOON.until(() -> !database.isStalled());
+        assertThat(replica.count()).isEqualTo(30_000);
+    }
+
+    @Test
     void stalledDatabaseDelaysNoOtherWriter() throws Exception {
         RateLimiter flushes = closeLater(new RateLimiter(10_000));
         AtomicBoolean stalls = new AtomicBoolean(true);

@@ -62,9 +62,12 @@ class KeyFilterTest extends Replicas {
     void growingStoreGetsLayersAndLosesNoKey() throws Exception {
         RocksDbStores stores = storesThatCountBuilds(4 << 20);
         Replica replica = open(stores, "a");
-        readAbsent(replica, 100);
+        replica.fill(0, 4_000, 1);
+        replica.adapter.sync();
+        readAbsent(replica, 1_000);
         stores.buildFilters();
-        for (int keys = 0; keys < 100_000; keys += 2_000) {
+        double misses = stores.metric(RocksDbMetric.ROW_CACHE_MISSES);
+        for (int keys = 4_000; keys < 100_000; keys += 2_000) {
             replica.fill(keys, keys + 2_000, 1);
             replica.adapter.sync();
             readAbsent(replica, 10);
@@ -73,14 +76,38 @@ class KeyFilterTest extends Replicas {
         readAbsent(replica, 1_000);
 
         assertThat(builds).as("layers").hasValueGreaterThan(1);
-        assertThat(stores.metric(RocksDbMetric.ROW_CACHE_MISSES))
+        assertThat(stores.metric(RocksDbMetric.ROW_CACHE_MISSES) - misses)
                 .as("too few to pay for a scan")
-                .isLessThan(300);
+                .isLessThan(200);
         assertThat(replica.<Boolean>read(
                         store -> LongStream.range(0, 100_000).allMatch(each -> store.get(key(each)) != null)))
                 .isTrue();
         replica.close();
         assertThat(stores.rowBudget().filterRoom()).isEqualTo(2 << 20);
+    }
+
+    @Test
+    void smallStoreTakesLittleAndGivesItBackWhenIdle() throws Exception {
+        RocksDbStores stores = storesWith(16 << 20);
+        long room = stores.rowBudget().filterRoom();
+        Replica replica = open(stores, "a");
+        replica.fill(0, 100, 1);
+        replica.adapter.sync();
+        for (int look = 0; look < 2 * KeyFilter.MAX_IDLE_LOOKS; look++) {
+            readAbsent(replica, look == 0 ? 100 : 1);
+            stores.buildFilters();
+            assertThat(room - stores.rowBudget().filterRoom()).isBetween(1L, 1_000L);
+        }
+
+        for (int look = 0; look < KeyFilter.MAX_IDLE_LOOKS; look++) {
+            stores.buildFilters();
+        }
+        assertThat(stores.rowBudget().filterRoom()).isEqualTo(room);
+        assertThat(replica.<Boolean>read(store -> store.get(key(0)) != null)).isTrue();
+
+        readAbsent(replica, 100);
+        stores.buildFilters();
+        assertThat(stores.rowBudget().filterRoom()).isLessThan(room);
     }
 
     @Test
