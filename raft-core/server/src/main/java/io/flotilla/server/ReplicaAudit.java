@@ -38,7 +38,7 @@ final class ReplicaAudit {
     /** Repeated checks of groups that differ take at most this share of the time. */
     private static final int RECHECK_PAUSE_FACTOR = 10;
 
-    /** @param servers by group: those whose state is not shared by a majority */
+    /** @param servers by group: those that differ from a majority of all replicas; empty without such a majority */
     private record Stored(Map<Long, List<String>> servers) {}
 
     private final ServerParts server;
@@ -73,12 +73,18 @@ final class ReplicaAudit {
 
     List<String> problems() {
         return differences.entrySet().stream()
-                .map(
-                        each -> "the replicas of group " + each.getKey()
-                                + " differ: a majority does not share the state of "
-                                + String.join(", ", each.getValue())
-                                + ". Make the state machine and its settings the same on all servers, and then run flotilla rebuild")
+                .map(each -> "the replicas of group " + each.getKey() + " differ: "
+                        + describe(each.getKey(), each.getValue()))
                 .toList();
+    }
+
+    /** A rebuild copies the leader's state. So the advice names only replicas that are known to be the odd ones. */
+    private static String describe(long group, List<String> servers) {
+        return servers.isEmpty()
+                ? "no state is known to have a majority, so rebuild none. Start all servers, and run flotilla check"
+                : "a majority does not share the state of " + String.join(", ", servers)
+                        + ". Give it the state machine and the settings of the others, and then run flotilla rebuild "
+                        + servers.get(0) + " " + group;
     }
 
     int differingGroups() {
@@ -158,10 +164,15 @@ final class ReplicaAudit {
     private void onReport(ConsistencyReport report) {
         long group = report.groupId();
         List<String> known = differences.getOrDefault(group, List.of());
-        if (!report.divergent().isEmpty()) {
-            differences.put(group, report.divergent());
-        } else if (report.hashes().size() > report.failures().size()
-                && Collections.disjoint(known, report.failures().keySet())) {
+        List<String> divergent = report.divergent();
+        int replicas = report.hashes().size() + report.failures().size();
+        boolean hasMajority = 2 * (report.hashes().size() - divergent.size()) > replicas;
+        if (!divergent.isEmpty()) {
+            differences.put(group, hasMajority ? divergent : report.failures().isEmpty() ? List.of() : known);
+        } else if (report.isConsistent()
+                || (hasMajority
+                        && !known.isEmpty()
+                        && Collections.disjoint(known, report.failures().keySet()))) {
             differences.remove(group);
         }
         if (report.failures().isEmpty()) {

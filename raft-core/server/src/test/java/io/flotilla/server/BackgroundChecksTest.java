@@ -112,4 +112,34 @@ class BackgroundChecksTest {
                 .flatMap(id -> cluster.server(id).health().problems().stream().map(line -> id + ": " + line))
                 .toList();
     }
+
+    @Test
+    @Tag("long")
+    void soundReplicaIsNotNamedWhileAnotherSoundOneIsDown(@TempDir Path root) {
+        try (TestCluster cluster = new TestCluster(root, "audit", "a", "b", "c")) {
+            for (String id : List.of("a", "b", "c")) {
+                cluster.start(cluster.settings(id)
+                        .checkInterval(Duration.ofSeconds(1))
+                        .build());
+            }
+            cluster.awaitSettled();
+            cluster.miscounting.add("c");
+            cluster.write(1);
+            await().atMost(TIMEOUT).until(() -> differences(cluster).toString().contains("the state of c."));
+            cluster.stop(differences(cluster).get(0).startsWith("a:") ? "b" : "a");
+
+            await().during(Duration.ofSeconds(4))
+                    .atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(differences(cluster))
+                            .isNotEmpty()
+                            .allMatch(line -> line.contains("the state of c.") || line.contains("rebuild none")));
+        }
+    }
+
+    private static List<String> differences(TestCluster cluster) {
+        return cluster.running().stream()
+                .flatMap(id -> cluster.server(id).health().problems().stream().map(line -> id + ": " + line))
+                .filter(line -> line.contains("differ"))
+                .toList();
+    }
 }
