@@ -8,7 +8,7 @@ read -r -a flags < <(sed -n 's:.*<flotilla.jvm.flags>\(.*\)</flotilla.jvm.flags>
 few_cores='-XX:MaxInlineLevel=5 -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000'
 
 # Java decodes its arguments by the locale. macOS has no C.UTF-8, and always uses UTF-8.
-use_utf8() { [ "$(uname)" = Darwin ] || export LC_ALL=C.UTF-8; }
+use_utf8() { [ "$(uname)" = Darwin ] || [ "$(locale charmap 2>/dev/null)" = UTF-8 ] || export LC_ALL=C.UTF-8; }
 
 # default_collector NAME [OPTIONS]: prints the flag that selects the garbage collector NAME. Prints nothing if OPTIONS or
 # the variables that every JVM reads select a collector, because the JVM refuses to start with two.

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.shards.Scripts.Script;
+import io.flotilla.shards.repair.Adoption;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -38,6 +39,51 @@ class LargeKeyTest extends ScriptedCluster {
         run("big", "trim " + TOO_MANY_ROWS);
         cluster.stage.runFor(60_000);
         assertThat(read("big")).isEqualTo("cleared");
+    }
+
+    @Test
+    void postponedTimerIsNamedAndIsNotGivenToOnTimerFailure() {
+        cluster.machines = Scripts.Forgiving::new;
+        cluster.bootstrap();
+        run("big", "put kept;rows " + TOO_MANY_ROWS + ";timer clear,put_cleared 10");
+        cluster.stage.runFor(600_000);
+        assertThat(status().warnings()).anyMatch(line -> line.contains("of key \"big\" is postponed"));
+
+        run("big", "trim " + TOO_MANY_ROWS);
+        cluster.stage.runFor(600_000);
+        assertThat(read("big")).isEqualTo("cleared");
+        assertThat(status().warnings()).isEmpty();
+    }
+
+    /** The second timer would succeed if it counted the key again. */
+    @Test
+    void timersOfALargeKeyShareOneCountAndItsOtherTimersFire() {
+        cluster.bootstrap();
+        run("big", "put kept;rows " + TOO_MANY_ROWS + ";timer clear,put_a 10;timer clear,put_b 9000;timer put_c 9500");
+        cluster.stage.runFor(5_000);
+        run("big", "trim " + TOO_MANY_ROWS);
+        cluster.stage.runFor(10_000);
+        assertThat(read("big")).isEqualTo("keptc");
+
+        cluster.stage.runFor(60_000);
+        assertThat(read("big")).isEqualTo("a");
+    }
+
+    @Test
+    void statusNamesAKeyThatHasGrownBeforeTheUpgrade() {
+        cluster.stateFormat = 3;
+        cluster.bootstrap();
+        run("big", "fill 300000");
+        cluster.stage.runFor(5_000);
+        cluster.stateFormat = Adoption.STATE_FORMAT;
+        for (String id : ShardStage.HOSTS) {
+            cluster.crash(id);
+            cluster.start(id);
+            cluster.stage.runFor(5_000);
+        }
+        cluster.stage.runFor(30_000);
+
+        assertThat(status().warnings()).anyMatch(line -> line.contains("too large to move") && line.contains("big"));
     }
 
     @Test

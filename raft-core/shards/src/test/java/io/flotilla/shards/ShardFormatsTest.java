@@ -34,6 +34,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
@@ -218,6 +219,15 @@ class ShardFormatsTest {
         HiddenTotals totals = HiddenTotals.read(store);
         totals.handledRejections = 6;
         add("totals", totals.encode());
+        byte[] postponed = new Wire.Writer(0)
+                .bytes(bytes("timer"))
+                .number(2)
+                .number(7)
+                .number(8)
+                .toBytes();
+        byte[] both = Arrays.copyOf(totals.encode(), totals.encode().length + postponed.length - 1);
+        System.arraycopy(postponed, 1, both, totals.encode().length, postponed.length - 1);
+        assertThat(HiddenTotals.decode(both).encode()).as("postponed timers").isEqualTo(both);
         addRowsAfter(new Step.RaiseFormat(4).encode(), new Step.MarkSize(5, true).encode());
 
         assertThat(lines).isEqualTo(Files.readAllLines(GOLDEN.resolveSibling("format-v4.txt")));

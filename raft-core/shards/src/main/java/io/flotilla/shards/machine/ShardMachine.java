@@ -464,7 +464,7 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
         store.put(RowKeys.state(), state.stored());
         finish(command, hidden);
         context.work.onStep();
-        if (!state.largeHashes.isEmpty()) {
+        if (!state.largeHashes.isEmpty() || step instanceof Step.RaiseFormat) {
             context.work.onLargeKeys();
         }
         if (!ownedBefore.equals(state.owned)) {

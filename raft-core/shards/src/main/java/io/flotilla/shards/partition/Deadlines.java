@@ -28,15 +28,13 @@ public record Deadlines(PartitionMachine application, CallWatch watch, Consumer<
     private static final long STALL_MS = 2_000;
 
     private static final long UPGRADE_WAIT_MS = 1_000;
-    /** It is part of format 4. */
-    private static final long LARGE_KEY_WAIT_MS = 60_000;
 
     private enum Outcome {
         FIRED,
         /** The timer is undone, because it needs format 3 or the leader's clock. */
         MUST_WAIT,
-        /** The timer is undone. The key's size is no bug of the application, so it must not stop the group. */
-        KEY_TOO_LARGE
+        /** The timer is undone, and set again. The key's size is no bug, so it must not stop the group. */
+        POSTPONED
     }
 
     /** Handles the first deadlines that are due. */
@@ -62,12 +60,10 @@ public record Deadlines(PartitionMachine application, CallWatch watch, Consumer<
                 continue;
             }
             scope.hidden.remove(row, value);
-            Outcome outcome = isTimer && scope.state.owns(RowKeys.hashOf(row)) ? fire(scope, row) : Outcome.FIRED;
-            if (outcome == Outcome.FIRED) {
+            Outcome outcome =
+                    isTimer && scope.state.owns(RowKeys.hashOf(row)) ? fire(scope, row, value) : Outcome.FIRED;
+            if (outcome != Outcome.MUST_WAIT) {
                 fired += isTimer ? 1 : 0;
-            } else if (outcome == Outcome.KEY_TOO_LARGE) {
-                HiddenKeys.setDeadline(value, nowMs + LARGE_KEY_WAIT_MS);
-                scope.hidden.add(row, value);
             } else if (scope.state.isFormat3()) {
                 scope.hidden.add(row, value); // it stays the first due timer until the leader has committed its clock
                 complete = false;
@@ -113,10 +109,11 @@ public record Deadlines(PartitionMachine application, CallWatch watch, Consumer<
         return totals.keepIdsUntilMs;
     }
 
-    private Outcome fire(Scope scope, byte[] row) {
+    private Outcome fire(Scope scope, byte[] row, byte[] value) {
         byte[] key = HiddenKeys.routingKey(row);
         String name = new String(HiddenKeys.name(row), UTF_8);
         PartitionChanges partition = new PartitionChanges(application, scope, RowKeys.hashOf(row), key, null);
+        partition.onTimer();
         scope.hidden.setSavepoint();
         long startMs = watch.nowMs();
         try {
@@ -125,8 +122,13 @@ public record Deadlines(PartitionMachine application, CallWatch watch, Consumer<
             throw e;
         } catch (KeyTooLarge e) {
             scope.hidden.rollbackToSavepoint();
-            watch.onTimerPostponed(key, e);
-            return Outcome.KEY_TOO_LARGE;
+            PostponedTimers postponed = scope.hidden.totals().postponed;
+            if (!postponed.isWaiting(key, e.call, scope.entry.timeMs())) {
+                watch.onTimerPostponed(key, e);
+            }
+            HiddenKeys.setDeadline(value, postponed.postpone(row, e.call, scope.entry.timeMs()));
+            scope.hidden.add(row, value);
+            return Outcome.POSTPONED;
         } catch (Throwable e) { // user code may throw anything
             if (e instanceof Error || !partition.mustWait()) {
                 throw new CommandFailedException(
@@ -143,7 +145,7 @@ public record Deadlines(PartitionMachine application, CallWatch watch, Consumer<
     private void fireOrReject(Scope scope, String name, PartitionChanges partition) throws Exception {
         try {
             application.onTimer(name, partition);
-        } catch (DamagedStateException e) {
+        } catch (DamagedStateException | KeyTooLarge e) {
             throw e;
         } catch (Exception e) {
             if (partition.mustWait()) {

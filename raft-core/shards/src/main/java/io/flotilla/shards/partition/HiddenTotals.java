@@ -54,6 +54,8 @@ public final class HiddenTotals {
     /** The rejected messages that did not return, because the rejection wrote something. Only format 4 counts them. */
     public long handledRejections;
 
+    final PostponedTimers postponed = new PostponedTimers();
+
     public static HiddenTotals read(ReadView store) {
         return decode(store.get(HiddenKeys.totals()));
     }
@@ -83,6 +85,7 @@ public final class HiddenTotals {
                 totals.lastTimerMs = in.number();
                 totals.usesMessages = in.flag();
                 totals.handledRejections = in.hasMore() ? in.number() : 0;
+                totals.postponed.readFrom(in);
             }
         }
         return totals;
@@ -108,8 +111,8 @@ public final class HiddenTotals {
                     .number(lastTimerMs)
                     .flag(usesMessages);
         }
-        if (handledRejections > 0) {
-            out.number(handledRejections);
+        if (handledRejections > 0 || !postponed.isEmpty()) {
+            postponed.writeTo(out.number(handledRejections));
         }
         return out.toBytes();
     }

@@ -160,9 +160,9 @@ public record Inspection(
                 .reduce((first, last) -> last)
                 .filter(slow -> Objects.requireNonNull(slow.ageMs()) < OLD_MS)
                 .ifPresent(slow -> lines.add(slow.note()));
-        return lines.stream()
-                .map(line -> line + "; flotilla events names its key")
-                .toList();
+        lines.replaceAll(line -> line + "; flotilla events names its key");
+        lines.addAll(HiddenTotals.read(store).postponed.warnings(store));
+        return lines;
     }
 
     private List<ShardItem> overdueTimers(int limit) {

@@ -28,6 +28,7 @@ public final class PartitionChanges extends PartitionView.Writable implements Pa
     private final PartitionMachine application;
     private final byte @Nullable [] sender;
     private boolean mustWait;
+    private boolean isTimer;
     private @Nullable Rejection rejection;
 
     /** @param sender null unless the call applies a message */
@@ -57,20 +58,31 @@ public final class PartitionChanges extends PartitionView.Writable implements Pa
         return rejection;
     }
 
+    void onTimer() {
+        isTimer = true;
+    }
+
     /** Below format 4, a call must do what it does in release 0.9. */
     @Override
-    long heapBytesPerCall() {
-        return scope.state.isFormat4() ? scope.replica.heapBytesPerCall() : Long.MAX_VALUE;
+    HeapEstimate newEstimate(KeyTooLarge.Call call) {
+        if (!scope.state.isFormat4()) {
+            return new HeapEstimate(Long.MAX_VALUE);
+        } else if (isTimer && scope.hidden.totals().postponed.isWaiting(key(), call, scope.entry.timeMs())) {
+            throw new KeyTooLarge(call, "an earlier timer has found the key too large for " + call.method);
+        }
+        return new HeapEstimate(scope.replica.heapBytesPerCall());
     }
 
     @Override
     public void clear() {
-        HeapEstimate heap = new HeapEstimate(heapBytesPerCall());
+        HeapEstimate heap = newEstimate(KeyTooLarge.Call.CLEAR);
         Counts counts = count(heap);
         if (!heap.fits()) {
-            throw new KeyTooLarge("the key has over " + (counts.timers + counts.terms + counts.rows)
-                    + " rows, timers and index terms, which is too many to clear in one call;"
-                    + " call clearSome() from further commands or timers until it returns true");
+            throw new KeyTooLarge(
+                    KeyTooLarge.Call.CLEAR,
+                    "the key has over " + (counts.timers + counts.terms + counts.rows)
+                            + " rows, timers and index terms, which is too many to clear in one call;"
+                            + " call clearSome() from further commands or timers until it returns true");
         }
         delete(counts);
     }
@@ -82,6 +94,9 @@ public final class PartitionChanges extends PartitionView.Writable implements Pa
         Counts counts = count(heap);
         // A row with a huge name must not stop the progress.
         delete(heap.fits() || !counts.equals(new Counts(0, 0, 0)) ? counts : new Counts(1, 1, 1));
+        if (heap.fits() && scope.state.isFormat4()) {
+            scope.hidden.totals().postponed.forget(key());
+        }
         return heap.fits();
     }
 

@@ -58,9 +58,9 @@ public class PartitionView implements PartitionReader {
         return names(HiddenKeys.TERM);
     }
 
-    /** The most heap that one call may need to list or delete rows. */
-    long heapBytesPerCall() {
-        return ShardLimits.DEFAULT.heapBytesPerCall();
+    /** Has the most heap that the call may need. */
+    HeapEstimate newEstimate(KeyTooLarge.Call call) {
+        return new HeapEstimate(ShardLimits.DEFAULT.heapBytesPerCall());
     }
 
     /** Returns how many of the first timers or terms fit into the estimate. */
@@ -79,11 +79,14 @@ public class PartitionView implements PartitionReader {
     }
 
     private List<String> names(byte kind) {
-        HeapEstimate heap = new HeapEstimate(heapBytesPerCall());
+        KeyTooLarge.Call call = kind == HiddenKeys.TIMER ? KeyTooLarge.Call.TIMERS : KeyTooLarge.Call.TERMS;
+        HeapEstimate heap = newEstimate(call);
         int count = countHidden(kind, heap);
         if (!heap.fits()) {
-            throw new KeyTooLarge("the key has over " + count + (kind == HiddenKeys.TIMER ? " timers" : " index terms")
-                    + ", which is too many to list in one call; keep their names in rows, and scan those");
+            throw new KeyTooLarge(
+                    call,
+                    "the key has over " + count + (kind == HiddenKeys.TIMER ? " timers" : " index terms")
+                            + ", which is too many to list in one call; keep their names in rows, and scan those");
         }
         return firstHidden(kind, count).stream()
                 .map(row -> new String(HiddenKeys.name(row.key()), UTF_8))

@@ -1,0 +1,92 @@
+package io.flotilla.shards.partition;
+
+import io.flotilla.rocksdb.ReadView;
+import io.flotilla.shards.format.RowKeys;
+import io.flotilla.shards.format.Wire;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The keys whose timers wait, because a call in one of them has found the key too large. Counting such a key's rows
+ * takes long, and the key may have many timers. So the rows are counted once for each wait, and the wait doubles. It is
+ * part of format 4, and is stored with the {@link HiddenTotals}.
+ */
+final class PostponedTimers {
+    private static final long FIRST_WAIT_MS = 60_000;
+    private static final long MAX_WAIT_MS = 3_600_000;
+    private static final int MAX_WAITS = 32;
+
+    /** @param timer the row of the timer that has counted the key */
+    @SuppressWarnings("ArrayRecordComponent") // instances are never compared
+    private record Wait(byte[] timer, KeyTooLarge.Call call, long untilMs, long lengthMs) {}
+
+    /** The oldest first. */
+    private final List<Wait> waits = new ArrayList<>(0);
+
+    /** Whether this call of a timer fails without counting the key. */
+    boolean isWaiting(byte[] key, KeyTooLarge.Call call, long nowMs) {
+        Wait wait = find(key, call);
+        return wait != null && nowMs < wait.untilMs;
+    }
+
+    /** Returns when a timer whose call has failed runs again. */
+    long postpone(byte[] timer, KeyTooLarge.Call call, long nowMs) {
+        waits.removeIf(each -> nowMs - each.untilMs > MAX_WAIT_MS);
+        Wait last = find(HiddenKeys.routingKey(timer), call);
+        if (last != null && nowMs < last.untilMs) {
+            return last.untilMs;
+        }
+        waits.remove(last);
+        if (waits.size() == MAX_WAITS) {
+            waits.remove(0);
+        }
+        long lengthMs = last == null ? FIRST_WAIT_MS : Math.min(MAX_WAIT_MS, 2 * last.lengthMs);
+        waits.add(new Wait(timer, call, nowMs + lengthMs, lengthMs));
+        return nowMs + lengthMs;
+    }
+
+    /** The key has been emptied, so its next timer counts it again. */
+    void forget(byte[] key) {
+        waits.removeIf(each -> Arrays.equals(HiddenKeys.routingKey(each.timer), key));
+    }
+
+    /** Has a line for each postponed timer that has not fired, been cancelled or moved since. */
+    List<String> warnings(ReadView store) {
+        return waits.stream()
+                .filter(wait -> {
+                    byte[] value = store.get(wait.timer);
+                    return value != null && HiddenKeys.deadline(value) == wait.untilMs;
+                })
+                .map(wait -> "timer " + RowKeys.describe(HiddenKeys.name(wait.timer)) + " of key "
+                        + RowKeys.describe(HiddenKeys.routingKey(wait.timer)) + " is postponed, because the key is too"
+                        + " large for " + wait.call.method + "; shrink the key, for example with clearSome()")
+                .toList();
+    }
+
+    boolean isEmpty() {
+        return waits.isEmpty();
+    }
+
+    void writeTo(Wire.Writer out) {
+        waits.forEach(wait -> out.bytes(wait.timer)
+                .number(wait.call.code)
+                .number(wait.untilMs)
+                .number(wait.lengthMs));
+    }
+
+    /** Reads to the end. */
+    void readFrom(Wire.Reader in) {
+        while (in.hasMore()) {
+            waits.add(new Wait(in.bytes(), KeyTooLarge.Call.of(in.number()), in.number(), in.number()));
+        }
+    }
+
+    private @Nullable Wait find(byte[] key, KeyTooLarge.Call call) {
+        return waits.stream()
+                .filter(wait -> wait.call == call && Arrays.equals(HiddenKeys.routingKey(wait.timer), key))
+                .findFirst()
+                .orElse(null);
+    }
+}
