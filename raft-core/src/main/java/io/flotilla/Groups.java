@@ -434,8 +434,11 @@ public interface Groups {
      * switches to {@code target} and removes all other members. A host in {@code target} that has lost its disk gets a
      * new replica.
      *
-     * <p>The call is idempotent: it waits if the same change is in progress, and completes immediately if the change is
-     * done. A different target replaces a pending change until joint consensus begins; after that, it waits for the
+     * <p>Unless the call removes a member, it then checks every member as {@link #addMember} does: it replaces a lost
+     * replica, or fails with the remedy. The other changes stay in effect after such a failure.
+     *
+     * <p>The call is idempotent: it waits if the same change is in progress, and only checks the members if the change
+     * is done. A different target replaces a pending change until joint consensus begins; after that, it waits for the
      * change to finish.
      *
      * <p>A learner never receives the entry that removes it. So if the local replica is a learner that {@code target}

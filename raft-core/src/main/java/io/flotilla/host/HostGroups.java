@@ -346,7 +346,8 @@ public final class HostGroups implements Groups {
 
     @Override
     public CompletableFuture<Membership> setMember(long groupId, String hostId, MemberSpec member, Duration timeout) {
-        return inactiveMembers.setMember(groupId, hostId, Objects.requireNonNull(member, "member"), timeout);
+        return inactiveMembers.change(
+                groupId, new MembershipEdit.OneHost(hostId, Objects.requireNonNull(member, "member")), timeout);
     }
 
     @Override
@@ -437,7 +438,7 @@ public final class HostGroups implements Groups {
 
     @Override
     public CompletableFuture<Membership> reconfigure(long groupId, Map<String, MemberSpec> target, Duration timeout) {
-        return calls.changeMembership(
+        return inactiveMembers.change(
                 groupId, new MembershipEdit.Replace(new TreeMap<>(target), MembershipEdit.ANY_INDEX), timeout);
     }
 
@@ -448,7 +449,7 @@ public final class HostGroups implements Groups {
             return CompletableFuture.failedFuture(new FlotillaException.InvalidRequest(
                     "expectedMembershipIndex must be at least 0, not " + expectedMembershipIndex));
         }
-        return calls.changeMembership(
+        return inactiveMembers.change(
                 groupId, new MembershipEdit.Replace(new TreeMap<>(target), expectedMembershipIndex), timeout);
     }
 

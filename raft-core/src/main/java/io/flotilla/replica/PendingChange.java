@@ -97,7 +97,9 @@ final class PendingChange {
         if (refusedHost == null) {
             refusedSinceNs = nowNs;
         }
-        refusedHost = included || edit instanceof MembershipEdit.OneHost ? refused : null;
+        // A lost member must not hold up a change of the others, which may be the repair of the group.
+        boolean removes = !target.keySet().containsAll(current.all().values());
+        refusedHost = (included && !removes) || edit instanceof MembershipEdit.OneHost ? refused : null;
         if (refusedHost != null) {
             return nowNs - refusedSinceNs >= REFUSAL_GRACE_NS && fail(refusedError(refusedHost));
         }

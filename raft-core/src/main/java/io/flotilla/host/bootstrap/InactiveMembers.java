@@ -12,6 +12,9 @@ import io.flotilla.host.calls.ServiceCodec;
 import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.host.replicas.ReplicaLifecycle;
+import io.flotilla.model.KnownStores;
+import io.flotilla.model.Member;
+import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEdit;
@@ -22,11 +25,13 @@ import io.flotilla.request.Request;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Replaces voters that may never become active. Thread safe. There are three cases:
+ * Replaces members that may never become active. Thread safe. There are three cases:
  *
  * <ul>
  *   <li>The replica was deleted, or one of another group with its id.
@@ -49,6 +54,10 @@ public final class InactiveMembers {
     /** The request is a group id. The answer is whether the host has a replica of the group, running or not. */
     public static final HostService<Long, Boolean> RECORDED_SERVICE =
             new HostService<>("flotilla.member.recorded", ServiceCodec.LONG, ServiceCodec.BOOLEAN);
+
+    /** The request is a group id and a replica id. The answer is whether the host has deleted that replica. */
+    private static final HostService<ReplicaKey, Boolean> DELETED_SERVICE =
+            new HostService<>("flotilla.member.deleted", ServiceCodec.REPLICA, ServiceCodec.BOOLEAN);
 
     private static final long FINISH_NS = 60_000_000_000L;
     /** How long placement waits for a member to become active. */
@@ -83,33 +92,116 @@ public final class InactiveMembers {
         this.hostCalls = hostCalls;
         this.catalog = catalog;
         hostCalls.register(SERVICE, key -> CompletableFuture.completedFuture(isInactive(key) || hasOnlyTombstone(key)));
+        hostCalls.register(DELETED_SERVICE, key -> CompletableFuture.completedFuture(isDeleted(key)));
     }
 
-    /** Sets the role of a host. An inactive voter on that host is replaced by a new replica. */
-    public CompletableFuture<Membership> setMember(long groupId, String hostId, MemberSpec spec, Duration timeout) {
-        MembershipEdit edit = new MembershipEdit.OneHost(hostId, spec);
+    /**
+     * Makes a change for the application, and then checks each member that it names. An inactive one is replaced by a
+     * new replica, and a refused one fails the call. A change that removes a member is not checked, because it may be
+     * one step in the repair of a group with several lost members.
+     */
+    public CompletableFuture<Membership> change(long groupId, MembershipEdit edit, Duration timeout) {
         long deadlineNs = engine.clock().nanoTime() + Request.timeoutNs(timeout);
-        long storeBefore = engine.incarnations().latestStoreOf(hostId);
+        KnownStores storesBefore = engine.incarnations().stores();
+        // The change does not wait for this read. If the read is late or fails, more members are checked, never fewer.
+        CompletableFuture<@Nullable Membership> read = calls.membership(groupId, timeout)
+                .handle((entry, failure) -> entry == null ? null : entry.membership());
         return Futures.then(calls.changeMembership(groupId, edit, timeout), result -> {
-            long id = GroupCalls.voterOn(result, hostId);
-            if (id == 0) {
+            Membership before = read.getNow(null);
+            if (before != null
+                    && edit instanceof MembershipEdit.Replace replace
+                    && !replace.target().keySet().containsAll(before.all().values())) {
                 return CompletableFuture.completedFuture(result);
             }
-            ReplicaKey key = new ReplicaKey(groupId, id);
-            return askIfInactive(hostId, key, result, deadlineNs).thenCompose(inactive -> {
-                if (inactive) {
-                    return replace(key, hostId, edit, deadlineNs).exceptionally(cause -> {
-                        throw finishLater(key, hostId, edit, Futures.toFlotillaException(cause));
+            boolean changed = !result.equals(before);
+            return replaceInactive(groupId, edit, before, result, deadlineNs)
+                    .thenCompose(checked -> (changed && edit instanceof MembershipEdit.Replace)
+                                    || hasNewStore(edit, checked, storesBefore)
+                            ? checkStores(groupId, edit, checked, deadlineNs)
+                            : CompletableFuture.completedFuture(checked))
+                    .exceptionally(cause -> {
+                        FlotillaException failure = Futures.toFlotillaException(cause);
+                        throw before != null && !changed ? failure : afterChange(failure, edit);
                     });
-                }
-                // A wiped host may have made its first handshake only after the change had found nothing to do.
-                return engine.refusedHosts().hasNewStore(hostId)
-                                || (storeBefore != 0
-                                        && storeBefore != engine.incarnations().latestStoreOf(hostId))
-                        ? calls.changeMembership(groupId, edit, timeUntil(deadlineNs))
-                        : CompletableFuture.completedFuture(result);
-            });
         });
+    }
+
+    /** A failed check must not report that nothing was applied, if the call has changed other members. */
+    private static FlotillaException afterChange(FlotillaException failure, MembershipEdit edit) {
+        return edit instanceof MembershipEdit.Replace && failure.outcome() == Outcome.NOT_APPLIED
+                ? new FlotillaException.Unavailable(
+                        Outcome.UNKNOWN, "the group has the requested hosts, but " + failure.getMessage(), failure)
+                : failure;
+    }
+
+    /** Asks the hosts of all named members at once, and replaces the inactive members one at a time. */
+    private CompletableFuture<Membership> replaceInactive(
+            long groupId, MembershipEdit edit, @Nullable Membership before, Membership result, long deadlineNs) {
+        CompletableFuture<Membership> last = CompletableFuture.completedFuture(result);
+        for (Map.Entry<Long, Member> each : result.members().entrySet()) {
+            Member member = each.getValue();
+            String hostId = member.hostId();
+            boolean isNewLearner =
+                    member.role() == MemberRole.LEARNER && before != null && !before.contains(each.getKey());
+            if (!edit.concerns(member) || member.target() == MemberRole.LEAVING || isNewLearner) {
+                continue;
+            }
+            ReplicaKey key = new ReplicaKey(groupId, each.getKey());
+            MembershipEdit add =
+                    new MembershipEdit.OneHost(hostId, edit.targetOf(result).get(hostId));
+            CompletableFuture<Boolean> answer = askIfInactive(member, key, deadlineNs);
+            last = last.thenCompose(current -> answer.thenCompose(inactive -> inactive
+                    ? replace(key, hostId, add, deadlineNs).exceptionally(cause -> {
+                        throw finishLater(key, hostId, add, Futures.toFlotillaException(cause));
+                    })
+                    : CompletableFuture.completedFuture(current)));
+        }
+        return last;
+    }
+
+    /** Whether a named host is wiped. It may have made its first handshake only after the change had ended. */
+    private boolean hasNewStore(MembershipEdit edit, Membership result, KnownStores storesBefore) {
+        return result.members().values().stream()
+                .filter(edit::concerns)
+                .map(Member::hostId)
+                .anyMatch(hostId -> {
+                    Long store = storesBefore.of(hostId);
+                    return engine.refusedHosts().hasNewStore(hostId)
+                            || (store != null
+                                    && !store.equals(
+                                            engine.incarnations().stores().of(hostId)));
+                });
+    }
+
+    /**
+     * Repeats a completed change, which then replaces the members whose hosts have a new store, or fails if such a host
+     * is refused. A whole membership is repeated only while it is current, so that no later change is undone.
+     */
+    private CompletableFuture<Membership> checkStores(
+            long groupId, MembershipEdit edit, Membership result, long deadlineNs) {
+        if (edit instanceof MembershipEdit.OneHost) {
+            return calls.changeMembership(groupId, edit, timeUntil(deadlineNs));
+        }
+        return calls.membership(groupId, timeUntil(deadlineNs)).thenCompose(current -> {
+            SortedMap<String, MemberSpec> roles = targetRoles(current.membership());
+            if (!roles.equals(targetRoles(result))) {
+                return CompletableFuture.completedFuture(result);
+            }
+            return calls.changeMembership(
+                            groupId, new MembershipEdit.Replace(roles, current.index()), timeUntil(deadlineNs))
+                    .exceptionallyCompose(
+                            cause -> Futures.toFlotillaException(cause) instanceof FlotillaException.MembershipChanged
+                                    ? checkStores(groupId, edit, result, deadlineNs)
+                                    : CompletableFuture.failedFuture(cause));
+        });
+    }
+
+    private static SortedMap<String, MemberSpec> targetRoles(Membership membership) {
+        SortedMap<String, MemberSpec> roles = new TreeMap<>();
+        membership.members().values().stream()
+                .filter(member -> member.target() != MemberRole.LEAVING)
+                .forEach(member -> roles.put(member.hostId(), new MemberSpec(member.target(), "")));
+        return roles;
     }
 
     private CompletableFuture<Membership> replace(ReplicaKey key, String hostId, MembershipEdit edit, long deadlineNs) {
@@ -130,14 +222,15 @@ public final class InactiveMembers {
     }
 
     /**
-     * Asks a host whether its voter is inactive. Yields false if the host does not answer, because it is down or runs
-     * an older release. Fails if another group with the id keeps the voter from starting.
+     * Asks a host whether its member is inactive. Yields false if the host does not answer, because it is down or runs
+     * an older release. Fails if another group with the id keeps the member from starting.
      */
-    private CompletableFuture<Boolean> askIfInactive(
-            String hostId, ReplicaKey key, Membership membership, long deadlineNs) {
+    private CompletableFuture<Boolean> askIfInactive(Member member, ReplicaKey key, long deadlineNs) {
+        String hostId = member.hostId();
         // The leader invites a member whose store is recorded, so such a member is replaced only if it has no replica.
-        boolean isInvited = membership.members().values().stream()
-                .anyMatch(member -> member.hostId().equals(hostId) && member.storeIncarnation() != 0);
+        boolean isInvited = member.storeIncarnation() != 0;
+        // A learner can be a member before its host has started it, so a missing replica is no sign of a loss.
+        HostService<ReplicaKey, Boolean> service = member.role() == MemberRole.LEARNER ? DELETED_SERVICE : SERVICE;
         Deadline deadline = new Deadline(
                 requests,
                 Duration.ofNanos(Math.min(
@@ -146,7 +239,7 @@ public final class InactiveMembers {
         return deadline.retry(
                         "asking host " + hostId,
                         Outcome.NOT_APPLIED,
-                        () -> hostCalls.call(hostId, SERVICE, key, deadline.remaining()))
+                        () -> hostCalls.call(hostId, service, key, deadline.remaining()))
                 .exceptionally(failure -> false)
                 .thenCompose(inactive -> {
                     if (inactive && isInvited) {
@@ -185,7 +278,7 @@ public final class InactiveMembers {
      */
     private CompletableFuture<Membership> remove(ReplicaKey key, String hostId, long deadlineNs) {
         return calls.membership(key.groupId(), timeUntil(deadlineNs)).thenCompose(current -> {
-            if (GroupCalls.voterOn(current.membership(), hostId) != key.replicaId()) {
+            if (!current.membership().contains(key.replicaId())) {
                 return CompletableFuture.completedFuture(current.membership());
             }
             MembershipEdit without = new MembershipEdit.Replace(
@@ -219,7 +312,7 @@ public final class InactiveMembers {
 
     private boolean isInactive(ReplicaKey key) {
         long groupId = key.groupId();
-        if (catalog.highestRemovedReplicaId(groupId) >= key.replicaId()) {
+        if (isDeleted(key)) {
             return true;
         }
         if (catalog.get(groupId) == null) {
@@ -233,6 +326,10 @@ public final class InactiveMembers {
                 && handle.status().role().equals("waiting")
                 && !handle.awaitsUpgrade()
                 && wasWiped();
+    }
+
+    private boolean isDeleted(ReplicaKey key) {
+        return catalog.highestRemovedReplicaId(key.groupId()) >= key.replicaId();
     }
 
     /** Any tombstone keeps an initial member from starting, also that of a replica with the wrong initial members. */

@@ -8,19 +8,22 @@ import io.flotilla.Outcome;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
+import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
 import io.flotilla.sim.Stage;
 import io.flotilla.testkit.CounterMachine;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Membership calls for the voter on h3, whose replica is gone. No host has a resolver. */
+/** Membership calls for a member whose replica is gone. No host has a resolver. */
 class LostMemberTest {
     private final Stage stage = new Stage(4, 7, EngineConfig.DEFAULT);
     private final Fleet fleet = Fleet.on(stage, 1);
@@ -46,6 +49,15 @@ class LostMemberTest {
 
     private void join(int host) {
         fleet.host(host).startReplica(GroupConfig.joining(1), CounterMachine.factory());
+    }
+
+    private void delete(int host) {
+        fleet.await(fleet.host(host).groups().stopReplica(1));
+        fleet.await(fleet.host(host).groups().deleteReplica(1));
+    }
+
+    private static Map<String, MemberSpec> voters(String... hosts) {
+        return Stream.of(hosts).collect(Collectors.toMap(host -> host, host -> MemberSpec.voter("")));
     }
 
     private void assertReplaced(CompletableFuture<Membership> call) {
@@ -110,10 +122,75 @@ class LostMemberTest {
     }
 
     @Test
+    void reconfigureKeepsNoRefusedVoter() {
+        wipeAndBootstrapAgain();
+        stage.runFor(3_000);
+
+        var call = fleet.host(1).reconfigure(1, voters("h1", "h2", "h3", "h4"), TIMEOUT);
+        join(4);
+        fleet.assertFails(call, FlotillaException.Unavailable.class, Outcome.UNKNOWN);
+        assertThat(fleet.failure(call)).hasMessageContaining("host h3").hasMessageContaining("joining(true)");
+    }
+
+    @Test
+    void reconfigureReplacesADeletedVoter() {
+        delete(3);
+        join(3);
+
+        assertReplaced(fleet.host(1).reconfigure(1, voters("h1", "h2", "h3"), TIMEOUT));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void lostMemberDoesNotBlockTheRemovalOfAnother(boolean wiped) {
+        join(4);
+        fleet.await(fleet.host(1).addMember(1, "h4", "", TIMEOUT));
+        if (wiped) {
+            wipeAndBootstrapAgain();
+        } else {
+            delete(3);
+        }
+        stage.runFor(3_000);
+
+        assertThat(fleet.await(fleet.host(2).reconfigure(1, voters("h1", "h2", "h3"), TIMEOUT))
+                        .voters())
+                .isEqualTo(Fleet.MEMBERS);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"LEARNER", "WITNESS"})
+    void deletedMemberOfAnotherRoleIsReplaced(MemberRole role) {
+        MemberSpec spec = new MemberSpec(role, "");
+        join(4);
+        fleet.await(fleet.host(1).groups().setMember(1, "h4", spec, TIMEOUT));
+        fleet.await(fleet.host(4).ready(1, TIMEOUT));
+        delete(4);
+        join(4);
+
+        Membership result = fleet.await(fleet.host(1).groups().setMember(1, "h4", spec, TIMEOUT));
+        assertThat(result.all()).containsEntry(5L, "h4").doesNotContainKey(4L);
+        fleet.await(fleet.host(4).ready(1, TIMEOUT));
+    }
+
+    @Test
+    void learnerThatHasNotStartedIsKept() {
+        delete(3);
+        fleet.await(fleet.host(1).groups().removeMember(1, "h3", TIMEOUT));
+        MemberSpec learner = MemberSpec.learner("");
+        Membership added = fleet.await(fleet.host(1).groups().setMember(1, "h3", learner, TIMEOUT));
+
+        assertThat(fleet.await(fleet.host(1).groups().setMember(1, "h3", learner, TIMEOUT)))
+                .isEqualTo(added);
+    }
+
+    @Test
     void voterWhoseHostIsDownIsKept() {
         fleet.crash(3);
 
         assertThat(fleet.await(addThird(1)).voters()).isEqualTo(Fleet.MEMBERS);
+        assertThat(fleet.await(fleet.host(1).reconfigure(1, voters("h1", "h2", "h3"), TIMEOUT))
+                        .voters())
+                .isEqualTo(Fleet.MEMBERS);
     }
 
     @Test

@@ -90,6 +90,13 @@ class HostCallFormatsTest {
     }
 
     @Test
+    void deletedMember() {
+        assertAnswer("h3", "flotilla.member.deleted", i64(GROUP) + i64(3), "00");
+        deleteThirdReplica();
+        assertAnswer("h3", "flotilla.member.deleted", i64(GROUP) + i64(3), "01");
+    }
+
+    @Test
     void servingMember() {
         assertAnswer("h2", "flotilla.member.serving", i64(GROUP) + UID, i64(2));
         assertAnswer("h2", "flotilla.member.serving", i64(GROUP) + i64(1), i64(0));

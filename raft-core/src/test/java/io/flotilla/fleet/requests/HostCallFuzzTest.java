@@ -21,6 +21,7 @@ class HostCallFuzzTest {
             "check.expect",
             "check.collect",
             "member.inactive",
+            "member.deleted",
             "member.states",
             "member.silent",
             "member.awaited",
