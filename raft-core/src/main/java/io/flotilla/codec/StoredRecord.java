@@ -32,7 +32,7 @@ public sealed interface StoredRecord {
     /** A peer has confirmed that it persisted this host's store incarnation. */
     record PinnedByRecord(String hostId, long storeIncarnation) implements StoredRecord {}
 
-    /** The groups that a peer had without this host when it first persisted this host's store incarnation. */
+    /** The groups that a peer last reported to have without this host. */
     record PeerGroupsRecord(String hostId, GroupIdRanges groups) implements StoredRecord {}
 
     /** The position that this host's store reached during one opening (the time from open to close). */

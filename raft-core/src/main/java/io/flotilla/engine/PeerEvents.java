@@ -6,7 +6,9 @@ import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.replica.Replica;
 import io.flotilla.spi.Transport;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /** Passes connection changes and the messages of other hosts to the parts of a step worker. Owned by that worker. */
 record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
@@ -23,6 +25,7 @@ record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
             parts.router.onResponsesLost(lost.hostId());
             parts.server.onDisconnected(lost.hostId());
             parts.bootstrapChecks.onConnected(lost.hostId());
+            parts.groupLists.onConnectionChanged(lost.hostId());
         } else if (event instanceof WorkerEvent.Connected connected) {
             onConnected(connected.hostId());
         } else if (event instanceof WorkerEvent.ConflictReported other) {
@@ -46,7 +49,7 @@ record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
         } else if (event instanceof WorkerEvent.PinsChanged) {
             parts.lifecycle.onPinsChanged();
         } else if (event instanceof WorkerEvent.GroupListQueried queried) {
-            parts.memberChecks.onGroupListQuery(queried.store(), queried.fromHost());
+            parts.groupLists.onQuery(queried.store(), queried.fromHost());
         } else if (event instanceof WorkerEvent.BootstrapQueried queried) {
             parts.memberChecks.onBootstrapQuery(queried.query(), queried.fromHost());
         } else if (event instanceof WorkerEvent.BootstrapAnswered answered) {
@@ -56,20 +59,23 @@ record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
 
     /**
      * Resends two announcements, in case a frame was lost: the store incarnation that this host has persisted for each
-     * peer, and the features of hosts that are down and cannot announce their own. Also measures the round trips.
-     * Called about once a second.
+     * peer, and the features of hosts that are down and cannot announce their own. Also measures the round trips,
+     * and refreshes the group lists. Called about once a second.
      */
     void repeatAnnouncements() {
         Map<String, Transport.ConnectionInfo> connections =
                 new TreeMap<>(parts.context.transport().connections());
+        Set<String> connected = new TreeSet<>();
         connections.forEach((host, connection) -> {
             Long pin = peers.durablePin(host);
             if (pin != null && connection.connected()) {
                 parts.outbound.probe(host);
                 parts.outbound.send(host, new HostMessage.Pinned(pin));
                 requestGroupList(host);
+                connected.add(host);
             }
         });
+        parts.groupLists.refreshAll(connected);
         for (HostMessage.PeerFeatures report : peers.reports().all()) {
             Transport.ConnectionInfo own = connections.get(report.hostId());
             if (own != null && !own.connected()) {
@@ -106,6 +112,7 @@ record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
     private void onUnreachable(String host) {
         parts.groups.leaders().onUnreachable(host);
         parts.router.onUnreachable(host);
+        parts.groupLists.onConnectionChanged(host);
         parts.server.onDisconnected(host);
     }
 
@@ -114,6 +121,7 @@ record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
         parts.hibernation.onReachable(host);
         parts.referrals.onConnected();
         parts.bootstrapChecks.onConnected(host);
+        parts.groupLists.onConnectionChanged(host);
         parts.outbound.probe(host);
         Long pin = peers.durablePin(host);
         if (pin != null && parts.number == 0) {

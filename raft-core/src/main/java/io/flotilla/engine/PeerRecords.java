@@ -129,16 +129,26 @@ record PeerRecords(
         if (incarnations.awaitsGroupList(hostId)) {
             workers.get(0).post(new WorkerEvent.SendHostMessage(hostId, new HostMessage.GroupListQuery(incarnation)));
         } else {
-            recordPinnedBy(hostId, incarnation, GroupIdRanges.of(List.of()));
+            savePinnedBy(hostId, incarnation);
         }
     }
 
-    /** Persists both facts, the groups first. Replicas that wait for that peer continue once they are durable. */
-    void recordPinnedBy(String hostId, long incarnation, GroupIdRanges groups) {
+    /**
+     * Called with each list of a peer's groups. Persists the list if it has changed, and then that the peer has
+     * persisted this host's store incarnation. The lock keeps the writes in that order.
+     */
+    synchronized void recordPinnedBy(String hostId, long incarnation, GroupIdRanges groups) {
+        WriteBatch.RecordWrite write =
+                incarnations.isOwn(incarnation) ? incarnations.peerGroups().put(hostId, groups) : null;
+        if (write != null) {
+            workers.saveRecord(write, () -> {});
+        }
+        savePinnedBy(hostId, incarnation);
+    }
+
+    /** Replicas that wait for that peer continue once the record is durable. */
+    private void savePinnedBy(String hostId, long incarnation) {
         if (incarnations.beginPinnedBy(hostId, incarnation)) {
-            if (!groups.bounds().isEmpty()) {
-                workers.saveRecord(incarnations.peerGroups().put(hostId, groups), () -> {});
-            }
             save(RecordKeys.pinnedByKey(hostId), new StoredRecord.PinnedByRecord(hostId, incarnation), () -> {
                 incarnations.onPinnedByDurable(hostId, incarnation);
                 rollbackDetector.checkForSplitBrain();

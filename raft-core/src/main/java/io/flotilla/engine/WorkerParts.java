@@ -7,6 +7,7 @@ import io.flotilla.engine.lifecycle.BootstrapChecks;
 import io.flotilla.engine.lifecycle.BootstrapConflicts;
 import io.flotilla.engine.lifecycle.BootstrapQueries;
 import io.flotilla.engine.lifecycle.Drainer;
+import io.flotilla.engine.lifecycle.GroupLists;
 import io.flotilla.engine.lifecycle.InitialMemberChecks;
 import io.flotilla.engine.lifecycle.InitialMemberStarts;
 import io.flotilla.engine.lifecycle.Lifecycle;
@@ -69,6 +70,7 @@ final class WorkerParts {
     final Hibernation hibernation;
     final InitialMemberChecks memberChecks;
     final InitialMemberStarts memberStarts;
+    final GroupLists groupLists;
     final BootstrapQueries bootstrapQueries;
     final BootstrapChecks bootstrapChecks;
     final BootstrapConflicts conflicts;
@@ -134,6 +136,7 @@ final class WorkerParts {
         memberChecks = new InitialMemberChecks(groups, context.incarnations(), context.events(), outbound);
         memberStarts =
                 new InitialMemberStarts(lifecycle, deletion, context.peers(), context.events(), timers, outbound);
+        groupLists = new GroupLists(context.incarnations(), context.events(), timers, outbound);
         bootstrapQueries = new BootstrapQueries(number, firstRequestId, context.peers(), timers, outbound);
         bootstrapChecks = new BootstrapChecks(
                 lifecycle,

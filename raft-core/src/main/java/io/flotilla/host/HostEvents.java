@@ -160,9 +160,15 @@ public final class HostEvents implements GroupEvents {
     }
 
     @Override
+    public @Nullable RecordedGroups recordedGroups() {
+        return lifecycle.isDone()
+                ? new RecordedGroups(catalog.join().version(), catalog.join().size())
+                : null;
+    }
+
+    @Override
     public List<Long> groupsBootstrappedWithout(String hostId) {
-        return catalog.join().all().stream()
-                .map(entry -> entry.group)
+        return catalog.join().groups().stream()
                 .filter(group -> ReplicaCatalog.hasJoined(group)
                         || !group.initialMembership().hasHost(hostId))
                 .map(GroupRecord::groupId)

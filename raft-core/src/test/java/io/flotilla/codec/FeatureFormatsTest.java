@@ -260,7 +260,8 @@ class FeatureFormatsTest {
     @ParameterizedTest(name = "{0}: {1}")
     @CsvSource({
         "host Draining, flag, 8, 2",
-        "host GroupList, order of the ranges, 36, 2",
+        "host GroupList, ignored bits, 16, 64",
+        "host GroupList, odd number of bounds, 17, 3",
         "host BootstrapAnswer, flag, 35, 2",
         "host InitialMemberAnswer, verdict, 40, 3",
         "request Reconfigure, role, 48, 4",

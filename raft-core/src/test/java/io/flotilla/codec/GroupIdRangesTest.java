@@ -3,6 +3,7 @@ package io.flotilla.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -18,12 +19,25 @@ class GroupIdRangesTest {
     }
 
     @Test
-    void tooManyRangesLoseIdsAndGainNone() {
+    void hundredThousandSparseIdsAreExact() {
         GroupIdRanges ranges = GroupIdRanges.of(
-                LongStream.range(0, 2_000).map(i -> 2 * i).boxed().toList());
+                LongStream.range(0, 100_000).map(i -> 10_000 * i).boxed().toList());
 
-        assertThat(LongStream.range(0, 4_000).filter(ranges::contains))
-                .hasSize(GroupIdRanges.MAX_RANGES)
-                .allMatch(id -> id % 2 == 0);
+        assertThat(LongStream.range(0, 100_000).map(i -> 10_000 * i))
+                .allMatch(id -> ranges.contains(id) && !ranges.contains(id - 1) && !ranges.contains(id + 1));
+    }
+
+    @Test
+    void oversizedSetLosesPrecisionButNoId() {
+        SplittableRandom random = new SplittableRandom(1);
+        List<Long> ids = random.longs(100_000).boxed().toList();
+        GroupIdRanges ranges = GroupIdRanges.of(ids);
+
+        assertThat(ids).allMatch(ranges::contains);
+        assertThat(ranges.length()).isLessThanOrEqualTo(GroupIdRanges.MAX_BYTES + 5);
+        assertThat(random.longs(100_000).filter(ranges::contains).count()).isLessThan(100);
+        StoredRecord record = new StoredRecord.PeerGroupsRecord("b", ranges);
+        assertThat(RecordCodec.decode(RecordCodec.encode(record), StoredRecord.PeerGroupsRecord.class))
+                .isEqualTo(record);
     }
 }

@@ -6,10 +6,11 @@ import io.flotilla.codec.StoredRecord.PeerGroupsRecord;
 import io.flotilla.spi.WriteBatch.RecordWrite;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The groups that each peer had without this host when the two first connected. This host must not bootstrap one of
- * those ids with that peer while the peer is down. Thread safe.
+ * The groups that each peer last reported to have without this host. This host must not bootstrap one of those ids with
+ * that peer while the peer is down. Thread safe.
  */
 public final class PeerGroups {
     private final Map<String, GroupIdRanges> byHost = new ConcurrentSkipListMap<>();
@@ -23,11 +24,15 @@ public final class PeerGroups {
         });
     }
 
-    /** Sets the groups of a peer, and returns the record to write. */
-    public RecordWrite put(String hostId, GroupIdRanges groups) {
-        byHost.put(hostId, groups);
-        return new RecordWrite(
-                RecordKeys.PEER_GROUPS_PREFIX + hostId, RecordCodec.encode(new PeerGroupsRecord(hostId, groups)));
+    /** Sets the groups of a peer. Returns the write that persists them; null if they have not changed. */
+    public @Nullable RecordWrite put(String hostId, GroupIdRanges groups) {
+        String key = RecordKeys.PEER_GROUPS_PREFIX + hostId;
+        if (groups.isEmpty()) {
+            return byHost.remove(hostId) == null ? null : new RecordWrite(key, null);
+        }
+        return groups.equals(byHost.put(hostId, groups))
+                ? null
+                : new RecordWrite(key, RecordCodec.encode(new PeerGroupsRecord(hostId, groups)));
     }
 
     public boolean contains(String hostId, long groupId) {

@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * <li>If one has run the same group, the replica becomes active: refusing it would only weaken a running group.
  * <li>Otherwise, if one has run another group, the replica is deleted, so that the host can join that group.
  * <li>If that group has not run, or the replica holds an import, the replica waits, and asks again.
- * <li>A host that is down is skipped, unless it is known to have had another group with the id.
+ * <li>A host that is down is skipped, unless it last reported another group with the id ({@link GroupLists}).
  * </ul>
  *
  * <p>Safety argument. The check only delays or deletes a replica that is not active, and a query changes nothing on the

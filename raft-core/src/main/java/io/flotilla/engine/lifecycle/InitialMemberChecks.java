@@ -1,6 +1,5 @@
 package io.flotilla.engine.lifecycle;
 
-import io.flotilla.codec.GroupIdRanges;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.codec.HostMessage.InitialMemberAnswer;
 import io.flotilla.codec.HostMessage.InitialMemberAnswer.Verdict;
@@ -72,14 +71,6 @@ public final class InitialMemberChecks {
     private boolean hasJoined(long groupId) {
         GroupEvents.Origin origin = events.originOf(groupId);
         return origin != null && origin.initialMembers() == null;
-    }
-
-    /** Lists this host's groups for a peer whose store is persisted here. See {@link BootstrapChecks}. */
-    public void onGroupListQuery(long store, String host) {
-        if (peers.isFirstStore(host, store)) {
-            outbound.send(
-                    host, new HostMessage.GroupList(store, GroupIdRanges.of(events.groupsBootstrappedWithout(host))));
-        }
     }
 
     /** Answers the {@link BootstrapChecks} of a peer. */

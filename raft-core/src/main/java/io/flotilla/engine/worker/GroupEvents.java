@@ -70,6 +70,14 @@ public interface GroupEvents {
         return List.of();
     }
 
+    /** @param version changes whenever a replica is recorded or deleted */
+    record RecordedGroups(long version, int count) {}
+
+    /** Null until the host has read its records. Called on a step worker. */
+    default @Nullable RecordedGroups recordedGroups() {
+        return new RecordedGroups(0, 0);
+    }
+
     /** The recorded groups of which that host is not known to be an initial member. Called on a step worker. */
     default List<Long> groupsBootstrappedWithout(String hostId) {
         return List.of();

@@ -128,6 +128,8 @@ public final class ReplicaCatalog {
     /** The last initial membership, cached so that consecutive groups with equal members share one object. */
     private List<MembershipEntry> lastInitial = List.of();
 
+    private long version;
+
     /** Reads the records of {@code store}, and deletes the snapshot files that no record refers to. */
     public ReplicaCatalog(LogDb store, SnapshotStorage snapshots) {
         this.store = store;
@@ -326,6 +328,20 @@ public final class ReplicaCatalog {
                 .toList();
     }
 
+    /** The records of all replicas, in no particular order. */
+    public synchronized List<GroupRecord> groups() {
+        return entries.values().stream().map(entry -> entry.group).toList();
+    }
+
+    public synchronized int size() {
+        return entries.size();
+    }
+
+    /** A counter that is incremented whenever an entry is added or removed. */
+    public synchronized long version() {
+        return version;
+    }
+
     public synchronized List<Long> groupIds(LongPredicate wanted) {
         return entries.values().stream()
                 .map(entry -> entry.group.groupId())
@@ -340,6 +356,7 @@ public final class ReplicaCatalog {
 
     synchronized void put(Entry entry) {
         entries.put(entry.group.groupId(), entry);
+        version++;
     }
 
     /** Whether this host has no replica and no tombstone. */
@@ -395,6 +412,7 @@ public final class ReplicaCatalog {
         Entry entry = entries.get(key.groupId());
         if (entry != null && entry.key().equals(key)) {
             entries.remove(key.groupId());
+            version++;
             removed.put(key.groupId(), new RemovedRecord(key.groupId(), key.replicaId(), entry.group.groupUid()));
         }
     }

@@ -23,7 +23,7 @@ class BootstrapConflictTest {
     private final Stage stage = new Stage(3, 7, EngineConfig.DEFAULT.withApplyWithStep(true));
     private final Fleet sim = Fleet.on(stage, 1);
 
-    /** The hosts connect before any has the group, so that only a host that answers can prevent the conflict. */
+    /** The hosts connect before any has the group, so that a host that is cut off cannot prevent the conflict. */
     @BeforeEach
     void connect() {
         Fleet.HOSTS.forEach(stage::start);
@@ -83,9 +83,9 @@ class BootstrapConflictTest {
 
     @Test
     void newGroupYieldsToAGroupWithCommands() {
+        stage.partition(List.of("h3"), List.of("h1", "h2")); // first, so that h3 cannot report its group
         NodeHost third = startThird();
         assertThat(sim.await(sim.propose(3, 1, "first")).value()).isEqualTo(1);
-        stage.partition(List.of("h3"), List.of("h1", "h2"));
         runFirstTwo();
         stage.heal();
         awaitFailed(sim.host(1));

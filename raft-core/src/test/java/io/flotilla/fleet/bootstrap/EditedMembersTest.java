@@ -91,6 +91,94 @@ class EditedMembersTest {
     }
 
     @Test
+    void sparseIdsAreAllAwaited() {
+        open(1);
+        LongStream.rangeClosed(1, 1_100).forEach(i -> bootstrap(10 * i, ALONE, 1));
+        fleet.await(fleet.host(1).propose(11_000, COMMAND, TIMEOUT));
+        open(2, 3);
+        stage.runFor(2_000);
+        fleet.crash(1);
+        bootstrap(11_000, MEMBERS, 2, 3);
+        bootstrap(10_995, MEMBERS, 2, 3);
+
+        assertThat(fleet.failure(fleet.host(2).propose(11_000, COMMAND, Fleet.MEDIUM)))
+                .hasMessageContaining("host h1 had another group 11000");
+        assertThat(fleet.await(fleet.host(2).propose(10_995, COMMAND, TIMEOUT)).value())
+                .isEqualTo(1);
+    }
+
+    @Test
+    void groupCreatedAfterTheFirstConnectionIsAwaited() {
+        open(1, 2, 3);
+        stage.runFor(2_000);
+        bootstrap(1, ALONE, 1);
+        fleet.write(1);
+        stage.runFor(3_000);
+        fleet.crash(1);
+        fleet.restart(2);
+        bootstrap(1, MEMBERS, 2, 3);
+
+        assertWaits(2, "host h1 had another group 1");
+        assertWaits(3, "host h1 had another group 1");
+    }
+
+    @Test
+    void hostThatMissedADeletionLearnsOfItWhenItConnects() {
+        runAlone();
+        open(2, 3);
+        stage.runFor(2_000);
+        fleet.crash(2);
+        fleet.await(fleet.host(1).groups().stopReplica(1));
+        fleet.await(fleet.host(1).groups().deleteReplica(1));
+        stage.runFor(3_000);
+        open(2);
+        stage.runFor(5_000);
+        fleet.crash(1);
+        fleet.restart(2);
+        bootstrap(1, MEMBERS, 2, 3);
+
+        assertThat(fleet.write(2).value()).isEqualTo(1);
+    }
+
+    @Test
+    void hostWithAHigherTombstoneJoinsAndRestarts() {
+        runAlone();
+        open(2, 3);
+        bootstrap(1, MEMBERS, 2, 3);
+        awaitDeleted(2, 3);
+        for (int host : new int[] {3, 2}) {
+            fleet.host(host).startReplica(GroupConfig.joining(1), fleet.factory("h" + host, 1));
+            fleet.await(fleet.host(1).addMember(1, "h" + host, "", TIMEOUT));
+        }
+        var members = fleet.await(fleet.host(1).addMember(1, "h3", "", TIMEOUT)).voters();
+        fleet.write(3);
+        for (int host = 2; host <= 3; host++) {
+            fleet.crash(host);
+            open(host);
+            fleet.host(host).startReplica(GroupConfig.joining(1), fleet.factory("h" + host, 1));
+        }
+        fleet.crash(1);
+        stage.runFor(5_000);
+        assertThat(fleet.write(3).value()).isEqualTo(3);
+        assertThat(fleet.await(fleet.host(2).addMember(1, "h3", "", TIMEOUT)).voters())
+                .isEqualTo(members);
+    }
+
+    @Test
+    void reusedIdStartsWithAHostDown() {
+        runAlone();
+        open(2, 3);
+        stage.runFor(2_000);
+        fleet.await(fleet.host(1).groups().stopReplica(1));
+        fleet.await(fleet.host(1).groups().deleteReplica(1));
+        stage.runFor(3_000);
+        fleet.crash(1);
+        bootstrap(1, MEMBERS, 2, 3);
+
+        assertThat(fleet.write(2).value()).isEqualTo(1);
+    }
+
+    @Test
     void runningGroupWithoutCommandsIsNotStopped() {
         open(1, 2, 3);
         stage.runFor(2_000);
