@@ -3,6 +3,7 @@ package io.flotilla.codec;
 import io.flotilla.spi.BadFrameException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.SplittableRandom;
 
 /**
  * An immutable set of group ids of bounded size. It never omits an id. If the exact set is too large, it ignores as few
@@ -71,6 +72,15 @@ public final class GroupIdRanges {
     /** The encoded length in bytes. */
     public int length() {
         return Byte.BYTES + Integer.BYTES + boundsBytes;
+    }
+
+    /** Differs for different sets, except by a chance of about 2^-64. */
+    public long digest() {
+        long digest = ignoredBits + 1;
+        for (long bound : bounds) {
+            digest = new SplittableRandom(digest).nextLong() ^ bound;
+        }
+        return digest;
     }
 
     private long distance(int index) {

@@ -24,7 +24,7 @@ public final class GroupLists {
     private static final long NS_PER_BYTE = 30_000;
 
     /** The list that a peer was sent at {@code sentNs}, and that was current at this version of the host's groups. */
-    private record Sent(GroupIdRanges groups, long version, long sentNs) {}
+    private record Sent(long digest, int length, long version, long sentNs) {}
 
     private final PeerIncarnations peers;
     private final GroupEvents events;
@@ -47,7 +47,7 @@ public final class GroupLists {
     public void onQuery(long store, String host) {
         Sent last = byHost.get(host);
         if (peers.isFirstStore(host, store)
-                && (last == null || timers.nowNs() - last.sentNs >= last.groups.length() * NS_PER_BYTE)) {
+                && (last == null || timers.nowNs() - last.sentNs >= last.length * NS_PER_BYTE)) {
             refresh(host, store, null);
         }
     }
@@ -87,10 +87,10 @@ public final class GroupLists {
             return;
         }
         GroupIdRanges groups = GroupIdRanges.of(events.groupsBootstrappedWithout(host));
-        if (last == null || !last.groups.equals(groups)) {
+        if (last == null || last.digest != groups.digest()) {
             outbound.send(host, new HostMessage.GroupList(store, groups));
         }
         byHost.remove(host);
-        byHost.put(host, new Sent(groups, recorded.version(), timers.nowNs()));
+        byHost.put(host, new Sent(groups.digest(), groups.length(), recorded.version(), timers.nowNs()));
     }
 }

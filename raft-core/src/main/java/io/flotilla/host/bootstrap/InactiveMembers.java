@@ -210,10 +210,17 @@ public final class InactiveMembers {
     }
 
     /**
-     * Continues the replacement after the caller's deadline, because the member may already be removed. Returns the
-     * error for the caller.
+     * Continues the replacement after the caller's deadline, because the member may already be removed. A
+     * conflicting change ends it instead, since that may be the member's removal. Returns the error for the caller.
      */
     private FlotillaException finishLater(ReplicaKey key, String hostId, MembershipEdit edit, FlotillaException cause) {
+        if (cause instanceof FlotillaException.Busy) {
+            return new FlotillaException.Unavailable(
+                    Outcome.UNKNOWN,
+                    "the replacement of " + key + " on host " + hostId + " was given up: " + cause.getMessage()
+                            + "; repeat the call if that host should be a member",
+                    cause);
+        }
         var unused = replace(key, hostId, edit, engine.clock().nanoTime() + FINISH_NS);
         return new FlotillaException.DeadlineExceeded(
                 Outcome.UNKNOWN,

@@ -211,4 +211,22 @@ class LostMemberTest {
         fleet.await(fleet.host(1).addMember(2, "h3", "", TIMEOUT));
         assertThat(fleet.await(fleet.host(3).read(2, "count", TIMEOUT))).isEqualTo(1L);
     }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void removalEndsAReplacement(boolean reconfigures) {
+        delete(3);
+        var call = reconfigures ? fleet.host(1).reconfigure(1, voters("h1", "h2", "h3"), TIMEOUT) : addThird(1);
+        stage.runFor(1_000);
+
+        fleet.await(fleet.host(2).groups().removeMember(1, "h3", TIMEOUT));
+        join(3);
+        stage.runFor(10_000);
+
+        assertThat(call).isCompletedExceptionally();
+        assertThat(fleet.await(fleet.host(1).groups().membership(1, TIMEOUT))
+                        .membership()
+                        .hasHost("h3"))
+                .isFalse();
+    }
 }
