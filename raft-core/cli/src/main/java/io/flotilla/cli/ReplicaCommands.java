@@ -115,10 +115,13 @@ final class ReplicaCommands {
             }
             List<String> parts = new ArrayList<>();
             if (!report.divergent().isEmpty()) {
+                int agreeing = report.hashes().size() - report.divergent().size();
                 parts.add(
-                        report.divergent().size() == report.hashes().size()
-                                ? "no state has a majority among " + report.divergent()
-                                        + "; restore a backup, or find out which is right"
+                        2 * agreeing
+                                        <= report.hashes().size()
+                                                + report.failures().size()
+                                ? "no state has a majority among "
+                                        + report.hashes().keySet() + "; restore a backup, or find out which is right"
                                 : report.divergent() + " differ from the majority; run flotilla rebuild "
                                         + report.divergent().get(0) + " " + id);
             }

@@ -85,6 +85,13 @@ public final class PartitionChanges extends PartitionView.Writable implements Pa
                             + " call clearSome() from further commands or timers until it returns true");
         }
         delete(counts);
+        onEmpty();
+    }
+
+    private void onEmpty() {
+        if (scope.state.isFormat4()) {
+            scope.hidden.totals().postponed.forget(key());
+        }
     }
 
     @Override
@@ -94,8 +101,8 @@ public final class PartitionChanges extends PartitionView.Writable implements Pa
         Counts counts = count(heap);
         // A row with a huge name must not stop the progress.
         delete(heap.fits() || !counts.equals(new Counts(0, 0, 0)) ? counts : new Counts(1, 1, 1));
-        if (heap.fits() && scope.state.isFormat4()) {
-            scope.hidden.totals().postponed.forget(key());
+        if (heap.fits()) {
+            onEmpty();
         }
         return heap.fits();
     }

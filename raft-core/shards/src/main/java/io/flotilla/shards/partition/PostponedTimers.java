@@ -22,7 +22,6 @@ final class PostponedTimers {
     @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     private record Wait(byte[] timer, KeyTooLarge.Call call, long untilMs, long lengthMs) {}
 
-    /** The oldest first. */
     private final List<Wait> waits = new ArrayList<>(0);
 
     /** Whether this call of a timer fails without counting the key. */
@@ -40,7 +39,7 @@ final class PostponedTimers {
         }
         waits.remove(last);
         if (waits.size() == MAX_WAITS) {
-            waits.remove(0);
+            return nowMs + MAX_WAIT_MS; // a replaced wait would have its key counted again, and would lose its length
         }
         long lengthMs = last == null ? FIRST_WAIT_MS : Math.min(MAX_WAIT_MS, 2 * last.lengthMs);
         waits.add(new Wait(timer, call, nowMs + lengthMs, lengthMs));
