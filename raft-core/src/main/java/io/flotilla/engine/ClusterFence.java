@@ -23,6 +23,8 @@ final class ClusterFence {
     private final Engine engine;
     /** By host id: the handshake of the connection on which its frames arrive. */
     private final Map<String, Accepted> inbound = new ConcurrentSkipListMap<>();
+    /** By host id: the process that has answered this host's last dial. */
+    private final Map<String, Long> dialled = new ConcurrentSkipListMap<>();
 
     ClusterFence(ClusterGuard guard, Engine engine) {
         this.guard = guard;
@@ -40,10 +42,26 @@ final class ClusterFence {
                 | (guard.failure() != null ? Handshake.SENDER_SUPERSEDED : 0);
     }
 
-    void checkHandshake(Handshake remote) throws HandshakeRefusedException {
+    /**
+     * Refuses a second instance of a connected peer before its store positions are trusted, because those of a copy
+     * look like a rollback. A peer that has only restarted dials again, and passes once its old connection has closed.
+     *
+     * @param outbound whether this host opened the connection
+     */
+    void checkHandshake(Handshake remote, boolean outbound) throws HandshakeRefusedException {
         String refusal = admit(remote);
         if (refusal != null) {
             throw new HandshakeRefusedException(HandshakeRefusedException.Reason.DEPLOYMENT, refusal);
+        }
+        if (outbound) {
+            dialled.put(remote.hostId(), remote.processIncarnation());
+        } else if (runsTwice(remote)) {
+            throw new HandshakeRefusedException(
+                    HandshakeRefusedException.Reason.HOST,
+                    "host " + remote.hostId() + " is refused while another process with its log store is connected to "
+                            + engine.identity().hostId()
+                            + ". After a restart, this ends within seconds. If it runs on a"
+                            + " copy of a directory, stop it, and restore a backup under a new deployment instead");
         }
     }
 
@@ -80,23 +98,27 @@ final class ClusterFence {
     }
 
     private @Nullable String admit(Handshake remote) {
-        boolean known = engine.incarnations().latestStoreOf(remote.hostId()) == remote.storeIncarnation();
         return guard.admit(
                 new ClusterGuard.Peer(
                         remote.hostId(),
                         remote.cluster(),
                         !remote.wasNeverAMember(),
-                        known,
+                        hasKnownStore(remote),
                         (remote.features() & Handshake.CLUSTER_IDS) != 0,
                         (remote.clusterFlags() & Handshake.RECEIVER_SURVIVED) != 0
                                 && !engine.rollbackDetector().hasBeenAt(remote.seen()),
-                        known && isConnectedUnderAnotherId(remote)),
+                        !Objects.equals(remote.cluster(), guard.id()) && runsTwice(remote)),
                 engine.hasHadReplica());
     }
 
-    /** An established connection has passed the guard, so its peer had this host's cluster id. */
-    private boolean isConnectedUnderAnotherId(Handshake remote) {
-        if (Objects.equals(remote.cluster(), guard.id())) {
+    private boolean hasKnownStore(Handshake remote) {
+        return engine.incarnations().latestStoreOf(remote.hostId()) == remote.storeIncarnation();
+    }
+
+    /** Whether this host is connected to another process with the peer's id and log store. */
+    private boolean runsTwice(Handshake remote) {
+        Long process = dialled.get(remote.hostId());
+        if (process == null || process == remote.processIncarnation() || !hasKnownStore(remote)) {
             return false;
         }
         ConnectionInfo connection = engine.links().transport().connections().get(remote.hostId());

@@ -113,7 +113,7 @@ final class InboundDispatcher implements TransportListener {
         }
         requireFrameSize(remote);
         if (fence != null) {
-            fence.checkHandshake(remote);
+            fence.checkHandshake(remote, expectedHostId != null);
         }
         String hostId = remote.hostId();
         Long pinned = engine.incarnations().pinnedOrPendingStore(hostId);
