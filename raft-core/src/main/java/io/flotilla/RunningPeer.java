@@ -3,7 +3,7 @@ package io.flotilla;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A host that has answered {@link StoppedHost#probe}. Immutable.
+ * A host that {@link StoppedHost#probe} has found running. Immutable.
  *
  * @param hostId its id
  * @param described whether it has told the other values. A host without a {@link ClusterGuard}, or of a release
@@ -12,12 +12,19 @@ import org.jspecify.annotations.Nullable;
  * @param hasGroups whether its log store has ever had a replica
  * @param superseded whether it has met a later generation of its cluster, and so serves nothing. Since 0.10; always
  *     false for a host of an earlier release
+ * @param unresponsiveAt its address if that has accepted the connection, but has given no answer in time, as a paused
+ *     process does; otherwise empty. Since 0.10
  * @since 0.9
  */
 public record RunningPeer(
-        String hostId, boolean described, @Nullable ClusterId cluster, boolean hasGroups, boolean superseded) {
-    /** Creates an instance that is not superseded. */
+        String hostId,
+        boolean described,
+        @Nullable ClusterId cluster,
+        boolean hasGroups,
+        boolean superseded,
+        String unresponsiveAt) {
+    /** Creates an instance that has answered, and is not superseded. */
     public RunningPeer(String hostId, boolean described, @Nullable ClusterId cluster, boolean hasGroups) {
-        this(hostId, described, cluster, hasGroups, false);
+        this(hostId, described, cluster, hasGroups, false, "");
     }
 }

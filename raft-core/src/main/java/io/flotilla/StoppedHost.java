@@ -370,11 +370,15 @@ public final class StoppedHost implements AutoCloseable {
      * @since 0.9
      */
     public List<RunningPeer> probe(Collection<String> hostIds, Duration timeout) {
-        return new PeerProbe(host).run(hostIds::contains, timeout);
+        return new PeerProbe(host)
+                .run(hostIds::contains, timeout).stream()
+                        .filter(peer -> peer.unresponsiveAt().isEmpty())
+                        .toList();
     }
 
     /**
-     * As {@link #probe(Collection, Duration)}, for every peer of which this host knows an address.
+     * As {@link #probe(Collection, Duration)}, for every peer of which this host knows an address. It also lists the
+     * peers that are {@linkplain RunningPeer#unresponsiveAt unresponsive}.
      *
      * @since 0.10
      */

@@ -53,6 +53,15 @@ public interface TransportListener {
     default void onRefused(String hostId, HandshakeRefusedException.Reason reason, String text) {}
 
     /**
+     * The address of a dialled host has accepted the connection, but has sent no handshake before the handshake timeout
+     * or the transport's shutdown, as a paused process does. Called before {@link #onUnreachable}, or before {@link
+     * Transport#close} returns.
+     *
+     * @since 0.10
+     */
+    default void onUnanswered(String hostId) {}
+
+    /**
      * Returns how long a connection may make no progress before the transport should replace it, in nanoseconds. It
      * changes with the election timeouts and the round trips. The default is three seconds.
      */

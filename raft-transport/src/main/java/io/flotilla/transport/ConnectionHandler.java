@@ -37,6 +37,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
 
     private boolean secured;
     private boolean accepted;
+    private boolean established;
     private boolean delivered;
     /** Whether bytes have arrived since the last sweep. */
     private boolean received;
@@ -243,6 +244,11 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         return passedNs;
     }
 
+    /** Whether the TCP connection was established, and no handshake was accepted on it. */
+    final boolean lacksHandshake() {
+        return established && !accepted;
+    }
+
     @Override
     public final void handlerAdded(ChannelHandlerContext newCtx) {
         ctx = newCtx;
@@ -251,6 +257,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
 
     @Override
     public final void channelActive(ChannelHandlerContext active) {
+        established = true;
         if (!tls) {
             secured = true;
             runGuarded(this::onSecured);

@@ -66,6 +66,9 @@ final class OutboundHandler extends ConnectionHandler {
 
     @Override
     void onClosed(CloseReason reason, String problem) {
+        if (lacksHandshake() && (reason == CloseReason.HANDSHAKE_TIMEOUT || reason == CloseReason.SHUTDOWN)) {
+            context.listener().onUnanswered(lane.hostId());
+        }
         lane.onDown(this, problem);
     }
 

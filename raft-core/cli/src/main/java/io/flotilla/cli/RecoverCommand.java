@@ -47,8 +47,8 @@ final class RecoverCommand extends Action {
             paramLabel = "SERVER",
             split = ",",
             description =
-                    "If the survivors have run apart, keep this survivor's side of all groups, and give up the other"
-                            + " side's writes and groups. Further names decide the groups that this leaves open.")
+                    "If the survivors have run apart, keep this survivor's side of all shards, and of each plain group"
+                            + " with writes on both sides, and give up the other side's new groups. Further names decide the groups that this leaves open.")
     List<String> keep = new ArrayList<>();
 
     @Option(

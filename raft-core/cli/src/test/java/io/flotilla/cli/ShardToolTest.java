@@ -20,6 +20,7 @@ import io.flotilla.shards.PartitionCommand;
 import io.flotilla.shards.PartitionMachine;
 import io.flotilla.shards.ShardServer;
 import io.flotilla.shards.ShardService;
+import io.flotilla.shards.ShardStatus;
 import io.flotilla.shards.Shards;
 import io.flotilla.statemachine.Result;
 import java.io.IOException;
@@ -312,6 +313,50 @@ class ShardToolTest {
                                     shards.read(keyOf(i), new byte[0], TIMEOUT).join())
                             .containsExactly(keepsMajority ? 2 : 1));
             cluster.awaitSettled();
+        }
+    }
+
+    @Test
+    void shardOfTheOtherSideReplacesNoKeyOfTheKeptSide(@TempDir Path root) {
+        List<String> all = List.of("a", "b", "c");
+        List<String> kept = List.of("a", "b");
+        long lost = Shards.MAP_GROUP + 2;
+        try (TestCluster cluster = new TestCluster(root, "split", "a", "b", "c")) {
+            start(cluster, "a", "b", "c");
+            resizeAndWrite(cluster, all, 2, 0);
+            cluster.awaitReplicated();
+            cluster.stopAtOnce(all);
+            cluster.recover(List.of("c"));
+            start(cluster, "c");
+            try (ClusterClient client = cluster.connect(List.of("c"))) {
+                kept.forEach(id -> ClusterAdmin.of(client).remove(id, true, TIMEOUT, line -> {}));
+            }
+            resizeAndWrite(cluster, List.of("c"), 2, 1);
+            cluster.stop("c");
+            start(cluster, "a", "b");
+            resizeAndWrite(cluster, kept, 2, 2);
+            cluster.stopAtOnce(kept);
+            for (String id : kept) {
+                try (StoppedHost host = StoppedServer.open(cluster.settings(id).build())) {
+                    host.discard(lost);
+                }
+            }
+
+            assertThat(cluster.recover(all, "a").withoutCopy())
+                    .extracting(Inspection.Contents::group)
+                    .containsExactly(lost);
+            all.forEach(id -> launch(cluster, id));
+
+            Shards shards = Shards.of(cluster.client());
+            List<ShardStatus.Range> ranges = await().atMost(TIMEOUT)
+                    .ignoreExceptions()
+                    .until(() -> shards.status(TIMEOUT).join().lost(), found -> !found.isEmpty());
+            shards.acceptLoss(ranges, TIMEOUT).join();
+            assertThat(IntStream.range(0, SPLIT_KEYS)
+                            .mapToObj(i ->
+                                    shards.read(keyOf(i), new byte[0], TIMEOUT).join()))
+                    .contains(new byte[] {2})
+                    .doesNotContain(new byte[] {1}, new byte[] {0});
         }
     }
 

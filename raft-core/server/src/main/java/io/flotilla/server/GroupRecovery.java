@@ -5,13 +5,11 @@ import static io.flotilla.server.StoredCopy.BY_LOG;
 import io.flotilla.FlotillaException;
 import io.flotilla.server.RecoveryPlan.Step;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 
 /**
  * Decides how one group continues.
@@ -35,7 +33,7 @@ final class GroupRecovery {
         this.id = id;
         this.all = all;
         this.side = side;
-        this.copies = side.eligible(all);
+        this.copies = side.eligible(id, all);
         this.histories = new Histories(copies);
         Map<Long, List<String>> byUid = new LinkedHashMap<>();
         copies.forEach(copy -> byUid.computeIfAbsent(copy.log().uid(), uid -> new ArrayList<>())
@@ -54,16 +52,17 @@ final class GroupRecovery {
         }
     }
 
-    /** For a group of the application. Without the operator's choice, one history must have all writes. */
+    /** For a group of the application. The operator's choice counts only if every eligible history lacks writes. */
     RecoveryPlan.Group decide(List<Inspection> keep) {
         if (!histories.isSplit()) {
             return ofOneHistory();
         }
         return histories
-                .of(keep)
-                .or(histories::complete)
+                .complete()
+                .or(() -> histories.of(keep))
                 .map(head -> continueWith(head, Optional.of(head)))
-                .orElseGet(() -> withoutChoice(Step.UNDECIDED, "each history has writes that another lacks"));
+                .orElseGet(
+                        () -> withoutChoice(Step.UNDECIDED, List.of(), "each history has writes that another lacks"));
     }
 
     /** For the metadata group and the servers' group, whose commands are the servers' own, and need no operator. */
@@ -80,7 +79,10 @@ final class GroupRecovery {
     }
 
     private RecoveryPlan.Group ofOneHistory() {
-        return continueWith(Collections.max(copies, BY_LOG), newestUsable());
+        return copies.stream()
+                .max(BY_LOG)
+                .map(newest -> continueWith(newest, newestUsable()))
+                .orElseGet(this::unrecoverable);
     }
 
     private Optional<StoredCopy> newestUsable() {
@@ -104,11 +106,23 @@ final class GroupRecovery {
         }
         return candidate
                 .map(chosen -> continuing(Step.REPAIR, chosen, List.of(chosen)))
-                .orElseGet(() -> withoutChoice(
-                        Step.UNRECOVERABLE,
-                        copies.stream()
-                                .map(copy -> copy.server() + ": " + copy.flaw())
-                                .collect(Collectors.joining("; "))));
+                .orElseGet(this::unrecoverable);
+    }
+
+    private RecoveryPlan.Group unrecoverable() {
+        List<String> notes = new ArrayList<>();
+        copies.forEach(copy -> notes.add(copy.server() + ": " + copy.flaw()));
+        List<String> foreign = all.stream()
+                .filter(copy -> !copy.isOneOf(copies))
+                .map(StoredCopy::server)
+                .toList();
+        if (!foreign.isEmpty()) {
+            notes.add(
+                    "the kept side has no usable copy, and the other side's cannot replace it, so the copies on "
+                            + foreign
+                            + " are deleted when their servers start; copy their directories first, which may have newer writes");
+        }
+        return withoutChoice(Step.UNRECOVERABLE, foreign, String.join("; ", notes));
     }
 
     /** Whether a group that could elect a leader is repaired all the same. */
@@ -139,7 +153,7 @@ final class GroupRecovery {
         List<String> discards = new ArrayList<>();
         List<String> notes = new ArrayList<>();
         Histories found = new Histories(all);
-        if (!side.includes(chosen.owner())) {
+        if (ReservedGroups.contains(id) && !side.includes(chosen.owner())) {
             notes.add("the kept side has no usable copy, so this one may not fit the other groups");
         }
         if (chosen.missedRecovery() && !found.isSplit()) {
@@ -176,7 +190,7 @@ final class GroupRecovery {
                 found.describe());
     }
 
-    private RecoveryPlan.Group withoutChoice(Step step, String note) {
-        return new RecoveryPlan.Group(id, step, "", 0, 0, List.of(), note, histories.describe());
+    private RecoveryPlan.Group withoutChoice(Step step, List<String> discards, String note) {
+        return new RecoveryPlan.Group(id, step, "", 0, 0, discards, note, histories.describe());
     }
 }

@@ -24,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -69,6 +70,14 @@ record LocalRecovery(NodeHost host, ServerIdentity identity) {
             stopped.forgetGroups(changes.forgotten());
             stopped.abandon(
                     changes.abandoned().stream().filter(discards::containsKey).toList());
+            stopped.markDestroyed(changes.abandoned());
+            // These groups get no leader, which the other discarded copies wait for.
+            for (long group : Stream.concat(changes.abandoned().stream(), changes.deleted().stream())
+                    .toList()) {
+                if (discards.remove(group) != null) {
+                    stopped.discard(group);
+                }
+            }
         }
         due.forEach(stopped::repair);
         if (part.disabled() != null) {

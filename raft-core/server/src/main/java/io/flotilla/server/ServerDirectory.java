@@ -61,7 +61,10 @@ final class ServerDirectory {
             // Read again under the lock, so that no newer plan is overwritten.
             ServerRecord current = Objects.requireNonNull(ServerRecord.read(settings));
             if (current.hasUnstartedPlan()) {
-                RunningServers.find(host, Objects.requireNonNull(current.clusterId()))
+                RunningServers.find(
+                                host,
+                                Objects.requireNonNull(current.clusterId()),
+                                Objects.requireNonNull(current.recovery()).survivors())
                         .requireNoneForStart(settings.id());
             }
             return LocalRecovery.repair(host, current, settings);

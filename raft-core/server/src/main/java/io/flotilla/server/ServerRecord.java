@@ -152,19 +152,23 @@ record ServerRecord(
     }
 
     /**
-     * How a server that is not on the {@link KeptSide} adopts that side's set of groups.
+     * How a server adopts the {@link KeptSide}'s set of groups.
      *
-     * @param abandoned the groups that only its side has created, and that it records as destroyed
-     * @param revived the kept groups that only its side has destroyed
+     * @param abandoned the groups that only another side has created. Each survivor records them as destroyed, so
+     *     that the kept side cannot use their ids before the other side has started
+     * @param revived the kept groups that only this server's side has destroyed
      * @param forgotten the groups that only its side has created and destroyed. The kept side may use their ids again
+     * @param deleted the kept groups that cannot continue, and of which it has another side's copy. That copy is
+     *     deleted, so that no later plan takes it for the kept side's
      */
-    record Tombstones(List<Long> abandoned, List<Long> revived, List<Long> forgotten) {
-        static final Tombstones NONE = new Tombstones(List.of(), List.of(), List.of());
+    record Tombstones(List<Long> abandoned, List<Long> revived, List<Long> forgotten, List<Long> deleted) {
+        static final Tombstones NONE = new Tombstones(List.of(), List.of(), List.of(), List.of());
 
         Tombstones {
             abandoned = List.copyOf(abandoned);
             revived = List.copyOf(revived);
             forgotten = List.copyOf(forgotten);
+            deleted = List.copyOf(deleted);
         }
     }
 
@@ -417,15 +421,11 @@ record ServerRecord(
     /** Returns the record as it was before any unstarted plan; null if that cannot be restored. */
     @Nullable
     ServerRecord beforePlan() {
-        if (recovery == null || recovery.lastRanAs == null) {
+        if (!hasUnstartedPlan()) {
             return this;
-        } else if (plan != null) {
-            return plan.previous;
         }
-        // Earlier releases overwrite the stopped copies and the later generation. Only a first plan had none to lose.
-        return Objects.requireNonNull(clusterId()).generation() == 1
-                ? withCluster(ClusterId.parse(recovery.lastRanAs)).withRecovery(recovery.started(Map.of(), List.of()))
-                : null;
+        // Earlier releases overwrite the stopped copies, and the later generation that the server may have met.
+        return plan == null ? null : plan.previous;
     }
 
     /** Whether a recovery has replaced this replica with another server's. */

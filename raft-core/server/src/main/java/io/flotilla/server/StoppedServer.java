@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -119,7 +120,7 @@ public final class StoppedServer {
      * As {@link #recover(ServerSettings, Collection)}, with the operator's choices and checks.
      *
      * @throws FlotillaException.InvalidRequest also if the plan is not the wanted one, a server to keep is no survivor,
-     *     or a server answers with its data, but without this plan
+     *     a server answers with its data but without this plan, or a server accepts a connection without answering
      * @since 0.9
      */
     public static RecoveryPlan recover(
@@ -140,12 +141,18 @@ public final class StoppedServer {
                 checks.requireCurrent(own, survivors);
             }
             if (options.dialsLost()) {
-                RunningServers.find(host, next).requireNoneForPlan(plan, record != null && record.hasUnstartedPlan());
+                RunningServers.find(
+                                host,
+                                next,
+                                Stream.concat(plan.survivors().stream(), plan.lost().stream())
+                                        .toList())
+                        .requireNoneForPlan(plan, record != null && record.hasUnstartedPlan());
             }
             if (stores && own != null) {
                 checks.requireDecided();
                 ServerRecord before = Objects.requireNonNull(record);
-                var tombstones = new KeptSide(survivors, options.keep()).tombstonesOf(own, host.destroyedGroups());
+                var tombstones =
+                        new KeptSide(survivors, options.keep()).tombstonesOf(own, plan, host.destroyedGroups());
                 before.withCluster(next)
                         .withRecovery(RecoveryPlanner.partOf(plan, own, survivors))
                         .withPlan(new ServerRecord.StoredPlan(plan.survivors(), before.beforePlan(), tombstones))
@@ -160,8 +167,8 @@ public final class StoppedServer {
      * Call it on each survivor that has the plan. It uses no network.
      *
      * @return the {@link RecoveryPlan#cluster} of that plan; empty if the server has no plan that waits for a start
-     * @throws FlotillaException.InvalidRequest if a start has begun to carry out the plan, or release 0.9 has stored it
-     *     for a generation above 1. Nothing has changed then
+     * @throws FlotillaException.InvalidRequest if a start has begun to carry out the plan, or a release before 0.10 has
+     *     stored it. Nothing has changed then
      * @since 0.10
      */
     public static Optional<String> withdrawRecovery(ServerSettings settings) {

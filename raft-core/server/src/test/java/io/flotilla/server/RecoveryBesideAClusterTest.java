@@ -4,6 +4,7 @@ import static io.flotilla.server.ServerStartTest.awaitProblem;
 import static io.flotilla.server.TestCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.flotilla.FlotillaException;
 import java.io.IOException;
@@ -11,6 +12,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -64,6 +66,22 @@ class RecoveryBesideAClusterTest {
 
             assertAllServe();
         }
+    }
+
+    @Test
+    void pausedServerCountsAsRunning() throws IOException {
+        String address = cluster.address("a");
+        int port = Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
+        try (ServerSocket paused = new ServerSocket(port, 8, InetAddress.getLoopbackAddress())) {
+            String problem = paused.getLocalPort() + "] accept connections without answering";
+            assertThatThrownBy(() -> cluster.recover(List.of("c"))).hasMessageContaining(problem);
+            StoppedServer.recover(cluster.settings("c").build(), cluster.inspect(List.of("c")));
+            assertThatThrownBy(() -> cluster.start("c")).hasMessageContaining(problem);
+        }
+
+        cluster.startReady("c");
+
+        assertThat(cluster.count(1)).isEqualTo(1);
     }
 
     @Test
@@ -128,6 +146,26 @@ class RecoveryBesideAClusterTest {
             MAJORITY.forEach(id -> cluster.awaitWarning(id, COPY));
 
             cluster.startReady("c");
+            assertAllServe();
+        }
+    }
+
+    @Test
+    void originalsRefuseAStagingCopyThatWasNeverRecovered() {
+        try (TestCluster staging = cluster.copy(root.resolve("staging"), ALL)) {
+            staging.startReady("a", "b", "c").write(1);
+            staging.awaitReplicated();
+            staging.stopAtOnce(ALL);
+            cluster.startReady("a", "b", "c").awaitSettled();
+
+            staging.startWithRouteTo(cluster, "c");
+
+            await().during(Duration.ofSeconds(10))
+                    .atMost(TIMEOUT)
+                    .untilAsserted(() -> ALL.forEach(
+                            id -> assertThat(cluster.server(id).health().problems())
+                                    .as(id)
+                                    .noneMatch(line -> line.contains("disabled") || line.contains("rolled back"))));
             assertAllServe();
         }
     }

@@ -24,6 +24,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RecoveryPlannerTest {
     private static final String CLUSTER = "0123456789abcdef";
     private static final long REPAIRED_TERM = 1_004_000_000L;
+    private static final long MAP = 1_000_000_000L;
+    private static final long SHARD = MAP + 1;
     private static final long OTHER_TERM = 1_005_000_000L;
 
     @Test
@@ -52,7 +54,7 @@ class RecoveryPlannerTest {
         // last command on d, on e, --keep, step, chosen
         "15, 9, , REPAIR, d",
         "9, 15, , REPAIR, e",
-        "15, 9, e, REPAIR, e",
+        "15, 9, e, REPAIR, d",
         "9, 9, , REPAIR, e",
         "15, 10, , UNDECIDED, ''",
         "15, 10, d, REPAIR, d",
@@ -74,7 +76,7 @@ class RecoveryPlannerTest {
                 .containsExactly(
                         new RecoveryPlan.History(List.of("d"), 9, 11, onD > 9),
                         new RecoveryPlan.History(List.of("e"), 9, 11, onE > 9));
-        assertThat(group.note().contains("its own writes are given up")).isEqualTo(keep != null);
+        assertThat(group.note().contains("its own writes are given up")).isEqualTo(keep != null && onD > 9 && onE > 9);
     }
 
     @Test
@@ -111,28 +113,82 @@ class RecoveryPlannerTest {
         assertDecision(plan.groups().get(1), Step.REPAIR, "d");
         assertDecision(plan.groups().get(2), Step.GIVE_UP, "", "e");
         assertDecision(plan.groups().get(3), Step.REPAIR, "e");
-        assertThat(plan.groups().get(3).note()).contains("the kept side has no usable copy");
         assertThat(plan.destroyed()).containsExactly(6L);
         assertThat(plan.withoutCopy()).isEmpty();
         KeptSide kept = new KeptSide(List.of(d, e), List.of("d"));
-        assertThat(kept.tombstonesOf(e, List.of(2L, 4L)))
-                .isEqualTo(new ServerRecord.Tombstones(List.of(3L), List.of(2L), List.of(4L)));
-        assertThat(kept.tombstonesOf(d, List.of(6L))).isEqualTo(ServerRecord.Tombstones.NONE);
+        assertThat(kept.tombstonesOf(e, plan, List.of(2L, 4L)))
+                .isEqualTo(new ServerRecord.Tombstones(List.of(3L), List.of(2L), List.of(4L), List.of()));
+        assertThat(kept.tombstonesOf(d, plan, List.of(6L)))
+                .isEqualTo(new ServerRecord.Tombstones(List.of(3L), List.of(), List.of(), List.of()));
         assertThat(plan(List.of(d, e)).groups())
                 .as("without a choice")
                 .noneMatch(group -> group.step() == Step.GIVE_UP);
     }
 
     @Test
-    void keptSideWinsOverANewerLogOfTheSameHistory() {
-        Inspection d = server("d", CLUSTER, log("d", 3, 9, "ade"));
-        Inspection e = server("e", CLUSTER + "-1-" + CLUSTER, log("e", 4, 20, "ade"));
+    void keptSideWithoutACurrentRegistryIsRefusedIfTheOtherSideHasDestroyedItsGroup() {
+        Inspection.Replica own = log("d", 3, 9, "d");
+        Inspection.Replica superseded = new Inspection.Replica(
+                Placement.METADATA_GROUP, 2, 5, 1, List.of("d"), "", 'd', 7, 0, own.quorums(), false, true, "");
+        Inspection without = new Inspection(1, "orders", CLUSTER, CLUSTER, "d", 5, false, List.of(own), "").sealed();
+        Inspection outdated = new Inspection(
+                        1,
+                        "orders",
+                        CLUSTER,
+                        CLUSTER,
+                        "d",
+                        5,
+                        false,
+                        List.of(own, superseded),
+                        "",
+                        "",
+                        List.of(),
+                        List.of(1L),
+                        List.of(),
+                        List.of())
+                .sealed();
+        Inspection e = side("e", List.of(2L), List.of(1L), 2);
+
+        for (Inspection d : List.of(without, outdated)) {
+            assertThatThrownBy(() -> RecoveryPlanner.plan(List.of(d, e), List.of("d")))
+                    .isInstanceOf(FlotillaException.InvalidRequest.class)
+                    .hasMessageContaining("would destroy 1 of its groups, such as 1.");
+            assertThat(RecoveryPlanner.plan(List.of(d, e), List.of("e")).destroyed())
+                    .containsExactly(1L);
+            assertThat(RecoveryPlanner.plan(List.of(d, side("e", List.of(2L), List.of(3L), 2)), List.of("d"))
+                            .destroyed())
+                    .isEmpty();
+        }
+    }
+
+    @Test
+    void shardThatOnlyTheOtherSideHasIsLost() {
+        Inspection d = side("d", List.of(MAP, SHARD), List.of(), MAP);
+        Inspection e = side("e", List.of(MAP, SHARD), List.of(), MAP, SHARD);
+
+        RecoveryPlan plan = RecoveryPlanner.plan(List.of(d, e), List.of("d"));
+
+        assertDecision(plan.groups().get(1), Step.UNRECOVERABLE, "", "e");
+        assertThat(plan.groups().get(1).note()).contains("may have newer writes");
+        assertThat(plan.withoutCopy()).containsExactly(new Inspection.Contents(SHARD, ""));
+        assertThat(new KeptSide(List.of(d, e), List.of("d"))
+                        .tombstonesOf(e, plan, List.of())
+                        .deleted())
+                .containsExactly(SHARD);
+        assertDecision(plan(List.of(d, e)).groups().get(1), Step.REPAIR, "e");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, e, d", "1000000000, d, e"})
+    void newerLogOfTheOtherSideContinuesAPlainGroupButNotTheShardMap(long id, String chosen, String discarded) {
+        Inspection d = server("d", CLUSTER, replica(id, "d", 3, 9, "", 7, "abcde"));
+        Inspection e = server("e", CLUSTER + "-1-" + CLUSTER, replica(id, "e", 4, 20, "", 7, "abcde"));
 
         RecoveryPlan.Group group =
                 RecoveryPlanner.plan(List.of(d, e), List.of("d")).groups().get(0);
 
-        assertDecision(group, Step.REPAIR, "d", "e");
-        assertThat(group.note()).contains("e is not on the kept side");
+        assertDecision(group, Step.REPAIR, chosen, discarded);
+        assertThat(group.note().contains("e is not on the kept side")).isEqualTo(id == MAP);
     }
 
     @Test

@@ -115,20 +115,20 @@ class ServerFormatsTest {
         String id = "0123456789abcdef";
         ServerRecord before = new ServerRecord(
                 1, "d", "a", ServerRecord.Origin.NEW, true, null, id, null, null, null, null, null, null, null);
-        var tombstones = new ServerRecord.Tombstones(List.of(1L), List.of(2L), List.of(3L));
+        var tombstones = new ServerRecord.Tombstones(List.of(1L), List.of(2L), List.of(3L), List.of(4L));
         ServerRecord planned = before.withCluster(ClusterId.parse(id + "-1-" + id));
         assertPinned(planned.withPlan(new ServerRecord.StoredPlan(List.of("a"), before, tombstones)), """
                 {"format":4,"deployment":"d","id":"a","origin":"NEW","joined":true,\
                 "cluster":"0123456789abcdef-1-0123456789abcdef","plan":{"survivors":["a"],\
                 "previous":{"format":1,"deployment":"d","id":"a","origin":"NEW","joined":true,\
-                "cluster":"0123456789abcdef"},"tombstones":{"abandoned":[1],"revived":[2],"forgotten":[3]}}}""");
+                "cluster":"0123456789abcdef"},"tombstones":{"abandoned":[1],"revived":[2],"forgotten":[3],"deleted":[4]}}}""");
         assertThat(planned.withPlan(new ServerRecord.StoredPlan(List.of("a"), before, ServerRecord.Tombstones.NONE))
                         .format())
                 .isEqualTo(2);
     }
 
     @Test
-    void onlyAFirstPlanOfRelease09CanBeWithdrawn() {
+    void planOfRelease09CannotBeWithdrawn() {
         String id = "0123456789abcdef";
         ServerRecord before = new ServerRecord(
                 1, "d", "a", ServerRecord.Origin.NEW, true, null, id, null, null, null, null, null, null, null);
@@ -136,7 +136,7 @@ class ServerFormatsTest {
                 before.withRecovery(new ServerRecord.Recovery(Map.of(), Map.of(), List.of("a"), 1, id, null));
 
         assertThat(planned.withCluster(ClusterId.parse(id + "-1-" + id)).beforePlan())
-                .isEqualTo(before);
+                .isNull();
         assertThat(planned.withCluster(ClusterId.parse(id + "-2-" + id)).beforePlan())
                 .isNull();
     }

@@ -46,9 +46,12 @@ public final class PeerProbe {
     private final StoredHost host;
     private final long store;
 
-    /** @param answer null if no such host has answered at the address */
+    /**
+     * @param answer null if no such host has answered at the address
+     * @param hangs whether the address has accepted the connection, and has kept it open without an answer
+     */
     private record Ended(
-            Round round, String hostId, @Nullable RunningPeer answer) {}
+            Round round, String hostId, @Nullable RunningPeer answer, boolean hangs) {}
 
     public PeerProbe(StoredHost host) {
         host.requireOpen();
@@ -79,6 +82,7 @@ public final class PeerProbe {
         SystemClock clock = new SystemClock();
         BlockingQueue<Ended> ended = new LinkedBlockingQueue<>();
         List<Round> rounds = new ArrayList<>();
+        Set<RunningPeer> answers = new LinkedHashSet<>();
         try {
             while (!addresses.isEmpty()) {
                 Round round = new Round(
@@ -90,19 +94,14 @@ public final class PeerProbe {
                 round.dialNextOf(addresses);
             }
             long deadlineNs = clock.nanoTime() + timeout.toNanos(); // loading TLS into a new JVM can take seconds
-            Set<RunningPeer> answers = new LinkedHashSet<>();
             while (rounds.stream().anyMatch(round -> !round.pending.isEmpty())) {
                 Ended dial = ended.poll(deadlineNs - clock.nanoTime(), TimeUnit.NANOSECONDS);
                 if (dial == null) {
                     break;
-                } else if (dial.answer != null) {
-                    answers.add(dial.answer);
                 }
+                dial.round.addResult(dial, answers);
                 dial.round.stopDialling(dial.hostId);
             }
-            return answers.stream()
-                    .sorted(Comparator.comparing(RunningPeer::hostId))
-                    .toList();
         } catch (TransportException e) {
             throw new FlotillaException.InvalidRequest(
                     "cannot dial the peers of " + host.config.hostId() + ": " + e.getMessage(), e);
@@ -112,6 +111,10 @@ public final class PeerProbe {
         } finally {
             rounds.forEach(round -> round.transport.close());
         }
+        ended.forEach(dial -> dial.round.addResult(dial, answers)); // closing reveals the connections that still hang
+        return answers.stream()
+                .sorted(Comparator.comparing(RunningPeer::hostId))
+                .toList();
     }
 
     /** By peer: each address that the {@link AddressBook} could dial after a start. No set is empty. */
@@ -163,6 +166,16 @@ public final class PeerProbe {
             transport.start(this);
         }
 
+        /** A dial that {@link #stopDialling} has interrupted does not count as hanging. */
+        void addResult(Ended dial, Set<RunningPeer> results) {
+            String address = pending.get(dial.hostId);
+            if (dial.answer != null) {
+                results.add(dial.answer);
+            } else if (dial.hangs && address != null) {
+                results.add(new RunningPeer(dial.hostId, false, null, false, false, address));
+            }
+        }
+
         /** A probe displaces the peer's connection from a running host of the same name, so it must not be repeated. */
         void stopDialling(String hostId) {
             if (pending.remove(hostId) != null) {
@@ -203,7 +216,7 @@ public final class PeerProbe {
                 throw new HandshakeRefusedException(Reason.HOST, "host " + host.config.hostId() + " is stopped");
             }
             boolean superseded = (peer.clusterFlags() & Handshake.SENDER_SUPERSEDED) != 0;
-            onAnswer(new RunningPeer(peer.hostId(), true, peer.cluster(), !peer.wasNeverAMember(), superseded));
+            onAnswer(new RunningPeer(peer.hostId(), true, peer.cluster(), !peer.wasNeverAMember(), superseded, ""));
             return peer.hostId();
         }
 
@@ -216,12 +229,17 @@ public final class PeerProbe {
         }
 
         private void onAnswer(RunningPeer peer) {
-            ended.add(new Ended(this, peer.hostId(), peer));
+            ended.add(new Ended(this, peer.hostId(), peer, false));
         }
 
         @Override
         public void onUnreachable(String hostId) {
-            ended.add(new Ended(this, hostId, null));
+            ended.add(new Ended(this, hostId, null, false));
+        }
+
+        @Override
+        public void onUnanswered(String hostId) {
+            ended.add(new Ended(this, hostId, null, true));
         }
 
         @Override
