@@ -3,7 +3,6 @@ package io.flotilla.codec;
 import io.flotilla.spi.BadFrameException;
 import java.util.Arrays;
 import java.util.List;
-import java.util.SplittableRandom;
 
 /**
  * An immutable set of group ids of bounded size. It never omits an id. If the exact set is too large, it ignores as few
@@ -74,11 +73,12 @@ public final class GroupIdRanges {
         return Byte.BYTES + Integer.BYTES + boundsBytes;
     }
 
-    /** Differs for different sets, except by a chance of about 2^-64. */
+    /** A 64-bit hash, by which a sender notices a change without keeping the set. */
     public long digest() {
         long digest = ignoredBits + 1;
         for (long bound : bounds) {
-            digest = new SplittableRandom(digest).nextLong() ^ bound;
+            digest = (digest ^ bound) * 0x9e3779b97f4a7c15L + 1;
+            digest ^= digest >>> 29;
         }
         return digest;
     }

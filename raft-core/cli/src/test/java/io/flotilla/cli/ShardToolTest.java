@@ -3,6 +3,7 @@ package io.flotilla.cli;
 import static io.flotilla.server.TestCluster.TIMEOUT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.flotilla.ClusterClient;
@@ -342,6 +343,10 @@ class ShardToolTest {
                 }
             }
 
+            assertThatThrownBy(() -> cluster.recover(all, "a")).hasMessageContaining("flotilla discard " + lost);
+            try (StoppedHost host = StoppedServer.open(cluster.settings("c").build())) {
+                host.discard(lost);
+            }
             assertThat(cluster.recover(all, "a").withoutCopy())
                     .extracting(Inspection.Contents::group)
                     .containsExactly(lost);

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * Decides how one group continues.
@@ -61,8 +62,7 @@ final class GroupRecovery {
                 .complete()
                 .or(() -> histories.of(keep))
                 .map(head -> continueWith(head, Optional.of(head)))
-                .orElseGet(
-                        () -> withoutChoice(Step.UNDECIDED, List.of(), "each history has writes that another lacks"));
+                .orElseGet(() -> withoutChoice(Step.UNDECIDED, "each history has writes that another lacks"));
     }
 
     /** For the metadata group and the servers' group, whose commands are the servers' own, and need no operator. */
@@ -109,20 +109,25 @@ final class GroupRecovery {
                 .orElseGet(this::unrecoverable);
     }
 
+    /** Another side's copy cannot continue the group. It may be the last one, so only the operator may delete it. */
     private RecoveryPlan.Group unrecoverable() {
-        List<String> notes = new ArrayList<>();
-        copies.forEach(copy -> notes.add(copy.server() + ": " + copy.flaw()));
         List<String> foreign = all.stream()
                 .filter(copy -> !copy.isOneOf(copies))
                 .map(StoredCopy::server)
                 .toList();
         if (!foreign.isEmpty()) {
-            notes.add(
-                    "the kept side has no usable copy, and the other side's cannot replace it, so the copies on "
-                            + foreign
-                            + " are deleted when their servers start; copy their directories first, which may have newer writes");
+            throw new FlotillaException.InvalidRequest(Json.printable("the kept side has no usable copy of group " + id
+                    + ", and the other side's copy on " + foreign
+                    + " cannot replace it. Add the file of a server of the"
+                    + " kept side that has the group, or keep the other side."
+                    + (id == KeptSide.SHARD_MAP
+                            ? ""
+                            : " To give the group up, copy that directory, which may have newer writes, run flotilla discard "
+                                    + id + " --force there, and inspect that server again")));
         }
-        return withoutChoice(Step.UNRECOVERABLE, foreign, String.join("; ", notes));
+        return withoutChoice(
+                Step.UNRECOVERABLE,
+                copies.stream().map(copy -> copy.server() + ": " + copy.flaw()).collect(Collectors.joining("; ")));
     }
 
     /** Whether a group that could elect a leader is repaired all the same. */
@@ -190,7 +195,7 @@ final class GroupRecovery {
                 found.describe());
     }
 
-    private RecoveryPlan.Group withoutChoice(Step step, List<String> discards, String note) {
-        return new RecoveryPlan.Group(id, step, "", 0, 0, discards, note, histories.describe());
+    private RecoveryPlan.Group withoutChoice(Step step, String note) {
+        return new RecoveryPlan.Group(id, step, "", 0, 0, List.of(), note, histories.describe());
     }
 }

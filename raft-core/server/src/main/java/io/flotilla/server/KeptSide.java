@@ -16,7 +16,7 @@ import java.util.TreeSet;
  */
 final class KeptSide {
     /** The shard map's id. The shards have the ids between it and its double. A plan must not need their module. */
-    private static final long SHARD_MAP = 1_000_000_000;
+    static final long SHARD_MAP = 1_000_000_000;
 
     private final Set<String> servers = new TreeSet<>();
     /** The groups that this side has or lists, including the destroyed ones. */
@@ -108,12 +108,9 @@ final class KeptSide {
     /** @param destroyedThere the groups that this server has recorded as destroyed */
     ServerRecord.Tombstones tombstonesOf(Inspection server, RecoveryPlan plan, List<Long> destroyedThere) {
         Set<Long> givenUp = new TreeSet<>();
-        Set<Long> deleted = new TreeSet<>();
         for (RecoveryPlan.Group group : plan.groups()) {
             if (group.step() == Step.GIVE_UP) {
                 givenUp.add(group.id());
-            } else if (group.step() == Step.UNRECOVERABLE && group.discards().contains(server.server())) {
-                deleted.add(group.id());
             }
         }
         List<Long> foreign = includes(server) ? List.of() : destroyedThere;
@@ -122,7 +119,6 @@ final class KeptSide {
                 foreign.stream().filter(id -> !lacks(id) && !hasDestroyed(id)).toList(),
                 foreign.stream()
                         .filter(id -> lacks(id) && !givenUp.contains(id))
-                        .toList(),
-                List.copyOf(deleted));
+                        .toList());
     }
 }

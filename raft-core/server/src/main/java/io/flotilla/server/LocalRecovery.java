@@ -24,7 +24,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -72,8 +71,7 @@ record LocalRecovery(NodeHost host, ServerIdentity identity) {
                     changes.abandoned().stream().filter(discards::containsKey).toList());
             stopped.markDestroyed(changes.abandoned());
             // These groups get no leader, which the other discarded copies wait for.
-            for (long group : Stream.concat(changes.abandoned().stream(), changes.deleted().stream())
-                    .toList()) {
+            for (long group : changes.abandoned()) {
                 if (discards.remove(group) != null) {
                     stopped.discard(group);
                 }

@@ -33,11 +33,7 @@ public record RecoveryPlan(
          * An earlier repair has split its history. It continues with one side, and loses any writes of the others.
          */
         CHOOSE,
-        /**
-         * No survivor has a usable copy, or for a shard or the shard map, none on the side of {@link
-         * RecoveryOptions#keep}. The group stays unavailable. Its copies are kept, except for the {@link
-         * Group#discards}, which are deleted when their servers start.
-         */
+        /** No survivor has a usable copy. The group stays unavailable, and its copies are kept. */
         UNRECOVERABLE,
         /**
          * It has several histories, each with writes that the others lack. The plan cannot be applied until {@link

@@ -158,17 +158,14 @@ record ServerRecord(
      *     that the kept side cannot use their ids before the other side has started
      * @param revived the kept groups that only this server's side has destroyed
      * @param forgotten the groups that only its side has created and destroyed. The kept side may use their ids again
-     * @param deleted the kept groups that cannot continue, and of which it has another side's copy. That copy is
-     *     deleted, so that no later plan takes it for the kept side's
      */
-    record Tombstones(List<Long> abandoned, List<Long> revived, List<Long> forgotten, List<Long> deleted) {
-        static final Tombstones NONE = new Tombstones(List.of(), List.of(), List.of(), List.of());
+    record Tombstones(List<Long> abandoned, List<Long> revived, List<Long> forgotten) {
+        static final Tombstones NONE = new Tombstones(List.of(), List.of(), List.of());
 
         Tombstones {
             abandoned = List.copyOf(abandoned);
             revived = List.copyOf(revived);
             forgotten = List.copyOf(forgotten);
-            deleted = List.copyOf(deleted);
         }
     }
 

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RecoveryPlannerTest {
     private static final String CLUSTER = "0123456789abcdef";
@@ -117,9 +118,9 @@ class RecoveryPlannerTest {
         assertThat(plan.withoutCopy()).isEmpty();
         KeptSide kept = new KeptSide(List.of(d, e), List.of("d"));
         assertThat(kept.tombstonesOf(e, plan, List.of(2L, 4L)))
-                .isEqualTo(new ServerRecord.Tombstones(List.of(3L), List.of(2L), List.of(4L), List.of()));
+                .isEqualTo(new ServerRecord.Tombstones(List.of(3L), List.of(2L), List.of(4L)));
         assertThat(kept.tombstonesOf(d, plan, List.of(6L)))
-                .isEqualTo(new ServerRecord.Tombstones(List.of(3L), List.of(), List.of(), List.of()));
+                .isEqualTo(new ServerRecord.Tombstones(List.of(3L), List.of(), List.of()));
         assertThat(plan(List.of(d, e)).groups())
                 .as("without a choice")
                 .noneMatch(group -> group.step() == Step.GIVE_UP);
@@ -161,21 +162,18 @@ class RecoveryPlannerTest {
         }
     }
 
-    @Test
-    void shardThatOnlyTheOtherSideHasIsLost() {
-        Inspection d = side("d", List.of(MAP, SHARD), List.of(), MAP);
+    @ParameterizedTest
+    @ValueSource(longs = {MAP, SHARD})
+    void lastCopyOnTheOtherSideIsNeitherUsedNorDeleted(long missing) {
+        Inspection d = side("d", List.of(MAP, SHARD), List.of(), MAP + SHARD - missing);
         Inspection e = side("e", List.of(MAP, SHARD), List.of(), MAP, SHARD);
 
-        RecoveryPlan plan = RecoveryPlanner.plan(List.of(d, e), List.of("d"));
-
-        assertDecision(plan.groups().get(1), Step.UNRECOVERABLE, "", "e");
-        assertThat(plan.groups().get(1).note()).contains("may have newer writes");
-        assertThat(plan.withoutCopy()).containsExactly(new Inspection.Contents(SHARD, ""));
-        assertThat(new KeptSide(List.of(d, e), List.of("d"))
-                        .tombstonesOf(e, plan, List.of())
-                        .deleted())
-                .containsExactly(SHARD);
-        assertDecision(plan(List.of(d, e)).groups().get(1), Step.REPAIR, "e");
+        assertThatThrownBy(() -> RecoveryPlanner.plan(List.of(d, e), List.of("d")))
+                .isInstanceOf(FlotillaException.InvalidRequest.class)
+                .hasMessageContaining("no usable copy of group " + missing)
+                .matches(refusal -> String.valueOf(refusal.getMessage()).contains("discard") == (missing == SHARD));
+        assertThat(RecoveryPlanner.plan(List.of(d, e), List.of("e")).withoutCopy())
+                .isEmpty();
     }
 
     @ParameterizedTest

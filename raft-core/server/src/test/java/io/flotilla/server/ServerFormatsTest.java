@@ -115,13 +115,13 @@ class ServerFormatsTest {
         String id = "0123456789abcdef";
         ServerRecord before = new ServerRecord(
                 1, "d", "a", ServerRecord.Origin.NEW, true, null, id, null, null, null, null, null, null, null);
-        var tombstones = new ServerRecord.Tombstones(List.of(1L), List.of(2L), List.of(3L), List.of(4L));
+        var tombstones = new ServerRecord.Tombstones(List.of(1L), List.of(2L), List.of(3L));
         ServerRecord planned = before.withCluster(ClusterId.parse(id + "-1-" + id));
         assertPinned(planned.withPlan(new ServerRecord.StoredPlan(List.of("a"), before, tombstones)), """
                 {"format":4,"deployment":"d","id":"a","origin":"NEW","joined":true,\
                 "cluster":"0123456789abcdef-1-0123456789abcdef","plan":{"survivors":["a"],\
                 "previous":{"format":1,"deployment":"d","id":"a","origin":"NEW","joined":true,\
-                "cluster":"0123456789abcdef"},"tombstones":{"abandoned":[1],"revived":[2],"forgotten":[3],"deleted":[4]}}}""");
+                "cluster":"0123456789abcdef"},"tombstones":{"abandoned":[1],"revived":[2],"forgotten":[3]}}}""");
         assertThat(planned.withPlan(new ServerRecord.StoredPlan(List.of("a"), before, ServerRecord.Tombstones.NONE))
                         .format())
                 .isEqualTo(2);
