@@ -119,7 +119,8 @@ public interface Partition extends PartitionReader, WriteView {
      * <p>One call may delete about 200,000 small rows; the limit is 32 MiB, where a row counts as its key and 128
      * bytes, and a timer or a term three times as much. Beyond that it deletes nothing, and throws {@link
      * IllegalArgumentException}. A timer that does not catch this is undone, and status names it. It runs again after a
-     * minute, and then after ever longer waits of up to an hour. Use {@link #clearSome} for a key that can grow so large.
+     * minute, and then after ever longer waits of up to an hour. Use {@link #clearSome} for a key that can grow so
+     * large.
      *
      * @since 0.9
      */
