@@ -75,9 +75,9 @@ public final class GroupIdRanges {
 
     /** A 64-bit hash, by which a sender notices a change without keeping the set. */
     public long digest() {
-        long digest = ignoredBits + 1;
+        long digest = ignoredBits;
         for (long bound : bounds) {
-            digest = (digest ^ bound) * 0x9e3779b97f4a7c15L + 1;
+            digest = (digest + bound + 0x9e3779b97f4a7c15L) * 0xbf58476d1ce4e5b9L;
             digest ^= digest >>> 29;
         }
         return digest;

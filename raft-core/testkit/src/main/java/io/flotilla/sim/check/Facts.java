@@ -182,8 +182,10 @@ public final class Facts {
             return (use.feature() == GroupFeatures.SESSIONS && world.shape().is(Setting.SESSIONS))
                     || (use.feature() == GroupFeatures.LEASES && world.shape().is(Setting.LEASE_MS));
         }
+        // A membership call also reads the membership, to check the members that it names.
+        boolean changes = call instanceof GroupCall.Change || call instanceof GroupCall.ReadMembership;
         return (call instanceof GroupCall.Transfer && host.wasAskedToTransfer(group))
-                || (call instanceof GroupCall.Change && host.wasAskedToReconfigure(group));
+                || (changes && host.wasAskedToReconfigure(group));
     }
 
     private void onMessage(MessageScan message) {
