@@ -23,9 +23,11 @@ final class Garbage {
     private static final int MEASURED = 1024;
 
     private static final int SAMPLE = 16;
-    private static final long BYTES_PER_SKIPPED_KEY = 256;
     private static final long MIN_BYTES = 1 << 20;
     private static final int MAX_READ_PER_FREED = 8;
+
+    /** Passing a tombstone takes as long as compacting 32 bytes. Time is worth only itself, unlike space. */
+    static final long BYTES_PER_SKIPPED_KEY = 32 / MAX_READ_PER_FREED;
     /** While other work waits for space, less garbage is worth a compaction. */
     private static final int URGENT_READ_PER_FREED = 64;
 
@@ -82,7 +84,10 @@ final class Garbage {
         urgent = true;
     }
 
-    /** Requests the ranges of which garbage is half, unless the files above them are far larger. Call periodically. */
+    /**
+     * Requests the ranges of which garbage is half, and that earn all the compactions that they cause: those of
+     * the files above them, and those that follow the flush. Call periodically.
+     */
     void requestWorthwhile(Supplier<Levels> files, long memtableBytes) {
         boolean hurried = beginPeriod();
         if (bytesIn(Span.ALL) < MIN_BYTES) {
@@ -120,7 +125,7 @@ final class Garbage {
         long freed = bytesIn(range);
         if (freed >= MIN_BYTES
                 && (hurried ? URGENT_READ_PER_FREED : 2) * freed >= levels.bytesFrom(level, range) + memtableBytes
-                && (hurried ? URGENT_READ_PER_FREED : MAX_READ_PER_FREED) * freed >= levels.bytesFrom(0, range)) {
+                && (hurried ? URGENT_READ_PER_FREED : MAX_READ_PER_FREED) * freed >= levels.bytesToReclaim(range)) {
             request(range);
         }
     }

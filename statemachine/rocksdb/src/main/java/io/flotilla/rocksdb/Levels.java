@@ -90,6 +90,15 @@ final class Levels {
                 .sum();
     }
 
+    /**
+     * What a flush and the compaction of the range read, with the compactions that follow. A flushed file usually spans
+     * all keys. Once it has left level 0, RocksDB merges it with the whole next level.
+     */
+    long bytesToReclaim(Span range) {
+        int next = levelBelow(0);
+        return sum(at(0)) + (next == 0 ? 0 : sum(at(next))) + bytesFrom(next + 1, range);
+    }
+
     /** The highest step that fits into the room, or else the smallest; null if the goal is reached. */
     @Nullable
     Step next(Goal goal) {

@@ -320,27 +320,30 @@ final class RowCache implements AutoCloseable {
     private List<ChangedRows.Row> rowsToWrite(State next, List<Span> hidden) {
         List<ChangedRows.Row> rows = new ArrayList<>(next.changed.count());
         for (ChangedRows.Row row : next.changed.activeRows()) {
-            if (row.value != null) {
+            if (row.value != null
+                    || (!filter.lacks(row.key, next.stored.version) && mayHide(next.stored, row.key, hidden))) {
                 rows.add(row);
-            } else if (!filter.lacks(row.key, next.stored.version)) {
-                rows.add(row);
-                sample(next.stored, row.key, hidden);
             }
         }
         return rows;
     }
 
-    /** Adds the stored row that a tombstone hides, if there is one and it is in the sample. */
-    private void sample(StoredState stored, byte[] key, List<Span> hidden) {
+    /** Reads a sample of the deleted keys, and adds their stored rows to {@code hidden}. False if it has found none. */
+    private boolean mayHide(StoredState stored, byte[] key, List<Span> hidden) {
         int weight = garbage.nextWeight();
+        if (weight == 0) {
+            return true;
+        }
         try {
-            int length = weight == 0 ? RocksDB.NOT_FOUND : db.get(stored.reads, key, new byte[0]);
-            if (length != RocksDB.NOT_FOUND) {
-                hidden.add(new Span(key, key, weight * ((long) key.length + length)));
+            int length = db.get(stored.reads, key, new byte[0]);
+            if (length == RocksDB.NOT_FOUND) {
+                return false;
             }
+            hidden.add(new Span(key, key, weight * ((long) key.length + length)));
         } catch (RocksDBException e) {
             // a delete needs no read, so one that fails must not fail the write
         }
+        return true;
     }
 
     private synchronized void shrinkShareTo(long bytes) {

@@ -113,7 +113,29 @@ class SpaceTest extends Replicas {
                 store.scan(key(0), null, (key, value) -> true);
             }
         });
-        assertThat(garbage(stores).bytesIn(Span.ALL)).isGreaterThan(800 * 256);
+        assertThat(garbage(stores).bytesIn(Span.ALL)).isGreaterThan(800 * Garbage.BYTES_PER_SKIPPED_KEY);
+    }
+
+    @Test
+    void reclaimWaitsUntilItHasEarnedTheRewriteOfColdRows() throws Exception {
+        RocksDbStores stores = stores(options -> {});
+        Replica replica = open(stores, "a");
+        replica.fill(0, 300, LARGE);
+        replica.update(store -> store.reclaim(key(0), null));
+        stores.reclaim();
+        long requests = garbage(stores).lastRequestId();
+        replica.fill(1_000, 11_000, 1);
+        replica.adapter.sync();
+        replica.update(store -> store.deleteRange(key(1_001), null, 10_000));
+        replica.adapter.sync();
+
+        for (int period = 1; period <= 3; period++) {
+            for (int round = 0; round < 35; round++) {
+                replica.read(store -> store.scan(key(1_000), null, 10));
+            }
+            stores.reclaim();
+            assertThat(garbage(stores).lastRequestId() > requests).isEqualTo(period == 3);
+        }
     }
 
     @Test
