@@ -90,6 +90,10 @@ final class MemtableLimit {
         return shares.stream().map(share -> share.database).toList();
     }
 
+    int count() {
+        return shares.size();
+    }
+
     long waitedNs() {
         return waitedNs.sum();
     }

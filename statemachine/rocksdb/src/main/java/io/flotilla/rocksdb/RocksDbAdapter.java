@@ -44,6 +44,7 @@ class RocksDbAdapter implements DirectoryStateMachine {
 
     @Override
     public final long open(Path directory, StopSignal stop) throws IOException {
+        stores.requireDescriptors(directory);
         database = new Database(stores.newOptions(), stores.rowBudget(), directory, stores::disk);
         memory = stores.memtableLimit().add(database());
         LastApplied progress = database().progress();

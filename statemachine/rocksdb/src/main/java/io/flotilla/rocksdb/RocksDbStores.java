@@ -2,6 +2,7 @@ package io.flotilla.rocksdb;
 
 import io.flotilla.statemachine.Meters;
 import io.flotilla.statemachine.StateMachineFactory;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.Objects;
@@ -62,6 +63,7 @@ public final class RocksDbStores implements AutoCloseable {
     private final Statistics statistics;
     private final Supplier<Disk> disk;
     private final SpaceWatch spaceWatch;
+    private final Descriptors descriptors = Descriptors.ofProcess();
     private boolean closed;
 
     /**
@@ -225,6 +227,11 @@ public final class RocksDbStores implements AutoCloseable {
 
     MemtableLimit memtableLimit() {
         return memtableLimit;
+    }
+
+    /** See {@link Descriptors#require}. */
+    void requireDescriptors(Path directory) throws IOException {
+        descriptors.require(directory, !new DatabaseFiles(directory).holdDatabase(), memtableLimit.count());
     }
 
     /** The caller closes the options after its database. */

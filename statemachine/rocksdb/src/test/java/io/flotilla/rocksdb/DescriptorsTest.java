@@ -1,0 +1,50 @@
+package io.flotilla.rocksdb;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+
+class DescriptorsTest {
+    private static final Path DIRECTORY = Path.of("state");
+    private static final int LIMIT = 4_096;
+
+    private long used = 100;
+    private int counts;
+    private int databases;
+    private final Descriptors descriptors = new Descriptors(() -> LIMIT, () -> {
+        counts++;
+        return used;
+    });
+
+    private Throwable openUntilRefused(boolean isNew, int descriptorsOfEach) {
+        return catchThrowable(() -> {
+            for (; used < 2 * LIMIT; databases++, used += descriptorsOfEach) {
+                descriptors.require(DIRECTORY, isNew, databases);
+            }
+        });
+    }
+
+    @Test
+    void newDatabasesLeaveRoomForTheirTables() {
+        assertThat(openUntilRefused(true, 5))
+                .isInstanceOf(IOException.class)
+                .hasMessageContainingAll("of its 4096 file descriptors", "ulimit -n");
+        assertThat(used + 3L * databases).isBetween(LIMIT - 100L, LIMIT - 60L);
+        assertThat(counts).isLessThan(databases / 4);
+    }
+
+    @Test
+    void existingDatabasesOpenUntilFewDescriptorsAreLeft() {
+        assertThat(openUntilRefused(false, 7)).isInstanceOf(IOException.class);
+        assertThat(used).isBetween(LIMIT - 80L, LIMIT - 60L);
+    }
+
+    @Test
+    void unknownLimitRefusesNothing() {
+        assertThat(catchThrowable(() -> new Descriptors(() -> -1, () -> -1).require(DIRECTORY, true, 10_000)))
+                .isNull();
+    }
+}
