@@ -7,6 +7,7 @@
 # benchmark.sh snapshots [--name=value ...]: measures how snapshots affect concurrent writes; one JSON line.
 # benchmark.sh scale [--groups=100000]: starts, idles, restarts and fails over very many groups; one JSON line.
 # benchmark.sh overload [--groups=10000]: overloads many busy groups, then kills and restarts a host; one JSON line.
+# benchmark.sh busy [--groups=2000]: keeps groups on RocksDB busy on three processes, then kills one; one JSON line.
 # benchmark.sh soak [--seconds=900]: a long run in which a host fails and returns; one JSON line per interval, and a chart.
 # benchmark.sh timers [--groups=100000]: measures the idle cost of timers and how late they fire; one JSON line.
 # benchmark.sh subscribe [--seconds=8]: measures how far a subscriber on a follower is behind the proposer; one JSON line.
@@ -44,6 +45,7 @@ main=Benchmark
 case "${1:-}" in
   scale) shift; main=ScaleBench ;;
   overload) shift; main=OverloadBench ;;
+  busy) shift; main=BusyBench ;;
   soak) shift; main=SoakBench ;;
   timers) shift; main=TimerBench ;;
   subscribe) shift; main=SubscribeBench ;;

@@ -150,7 +150,7 @@ public final class Benchmark {
                 .put("apply_workers", options.applyWorkers)
                 .put("apply_with_step", options.applyWithStep)
                 .put("event_loop", options.eventLoop)
-                .put("machine", options.onDisk() ? "disk" : "memory")
+                .put("machine", options.machine)
                 .put("sessions", options.sessions)
                 .put("metrics", options.metrics)
                 .put("tls", options.tls)

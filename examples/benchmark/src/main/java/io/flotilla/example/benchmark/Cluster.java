@@ -12,6 +12,7 @@ import io.flotilla.config.NodeHostConfig;
 import io.flotilla.example.infrastructure.Infrastructure;
 import io.flotilla.example.infrastructure.Link;
 import io.flotilla.model.Compression;
+import io.flotilla.rocksdb.RocksDbStores;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -25,6 +26,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.IntFunction;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +49,7 @@ final class Cluster implements Target, AutoCloseable {
     private boolean clients;
     private int maxMessageBytes = Limits.MAX_PAYLOAD_BYTES;
     private Infrastructure infrastructure = new Infrastructure();
+    private final List<RocksDbStores> stores = new ArrayList<>();
     private final List<Link> links = new ArrayList<>();
 
     private Cluster(@Nullable ScrapedMetrics metrics) {
@@ -63,11 +66,7 @@ final class Cluster implements Target, AutoCloseable {
         try {
             cluster.openHosts(
                     directory, options.caller == Options.Caller.HOST ? REPLICAS + 1 : REPLICAS, engine, wiring);
-            cluster.startGroups(
-                    0,
-                    options.groups,
-                    UnaryOperator.identity(),
-                    options.onDisk() ? cluster.onDisk(directory) : cluster.inMemory());
+            cluster.startGroupsByHost(0, options.groups, UnaryOperator.identity(), cluster.factories(options));
             return cluster;
         } catch (RuntimeException e) {
             cluster.close();
@@ -100,6 +99,11 @@ final class Cluster implements Target, AutoCloseable {
      * @param settings adjusts the default configuration of each group
      */
     void startGroups(int first, int count, UnaryOperator<GroupConfig> settings, StateMachineFactory factory) {
+        startGroupsByHost(first, count, settings, host -> factory);
+    }
+
+    private void startGroupsByHost(
+            int first, int count, UnaryOperator<GroupConfig> settings, IntFunction<StateMachineFactory> factories) {
         Map<Long, String> initialMembers = new TreeMap<>();
         for (int i = 0; i < REPLICAS; i++) {
             initialMembers.put(i + 1L, hostId(i));
@@ -108,6 +112,7 @@ final class Cluster implements Target, AutoCloseable {
         for (int i = 0; i < REPLICAS; i++) {
             NodeHost host = hosts.get(i);
             long replicaId = i + 1L;
+            StateMachineFactory factory = factories.apply(i);
             started.add(CompletableFuture.runAsync(
                     () -> {
                         for (int g = first; g < first + count; g++) {
@@ -146,6 +151,20 @@ final class Cluster implements Target, AutoCloseable {
     /** The number of requests that the metrics have counted, including the warm-up; 0 if metrics are off. */
     long meteredRequests() {
         return metrics == null ? 0 : metrics.requests();
+    }
+
+    private IntFunction<StateMachineFactory> factories(Options options) {
+        return switch (options.machine) {
+            case "disk" -> host -> onDisk(options.directory);
+            case "rocksdb" -> host -> inRocksDb(options.directory.resolve("state-" + host), options.groups);
+            default -> host -> inMemory();
+        };
+    }
+
+    private StateMachineFactory inRocksDb(Path directory, int groups) {
+        RocksDbStores opened = RowMachine.stores(directory, groups);
+        stores.add(opened);
+        return opened.factory((groupId, replicaId) -> new RowMachine(machine(groupId, replicaId)));
     }
 
     /** Returns a factory of in-memory counting state machines. */
@@ -233,6 +252,7 @@ final class Cluster implements Target, AutoCloseable {
         for (int i = hosts.size() - 1; i >= 0; i--) {
             hosts.get(i).close();
         }
+        stores.forEach(RocksDbStores::close);
         links.forEach(Link::close);
     }
 

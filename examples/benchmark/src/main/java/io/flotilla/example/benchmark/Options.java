@@ -63,8 +63,10 @@ final class Options {
     @Option(names = "--distribution", description = "How the open loop picks groups: uniform or zipf.")
     private String distribution = "uniform";
 
-    @Option(names = "--machine", description = "disk: on-disk state machine; memory: no log compaction.")
-    private String machine = "disk";
+    @Option(
+            names = "--machine",
+            description = "disk: on-disk state machine; rocksdb: a row for each write; memory: no log compaction.")
+    String machine = "disk";
 
     @Option(
             names = "--apply-with-step",
@@ -149,7 +151,7 @@ final class Options {
         requireWithin("--step-workers", stepWorkers, 1, 64);
         requireWithin("--apply-workers", applyWorkers, 1, 256);
         require(zipf() || distribution.equals("uniform"), "--distribution must be uniform or zipf");
-        require(onDisk() || machine.equals("memory"), "--machine must be disk or memory");
+        require(List.of("disk", "rocksdb", "memory").contains(machine), "--machine must be disk, rocksdb or memory");
         require(
                 !sessions || workload == Workload.WRITE,
                 "--sessions=true needs the write workload, not " + workload.label());
@@ -167,10 +169,6 @@ final class Options {
 
     boolean zipf() {
         return distribution.equals("zipf");
-    }
-
-    boolean onDisk() {
-        return machine.equals("disk");
     }
 
     @Nullable

@@ -1,0 +1,42 @@
+package io.flotilla.example.benchmark;
+
+import io.flotilla.rocksdb.ReadView;
+import io.flotilla.rocksdb.RocksDbStateMachine;
+import io.flotilla.rocksdb.RocksDbStores;
+import io.flotilla.rocksdb.WriteView;
+import io.flotilla.statemachine.Command;
+import io.flotilla.statemachine.Result;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+
+/** Stores each command in RocksDB, under one of 4,096 scattered keys. */
+final class RowMachine implements RocksDbStateMachine {
+    private static final int KEY_BITS = 12;
+    private static final long BYTES_PER_GROUP = 256 << 10;
+    private static final long MIN_MEMORY_BYTES = 64 << 20;
+
+    private final CountingMachine counter;
+
+    /** @param counter gets the number of commands that this instance has applied */
+    RowMachine(CountingMachine counter) {
+        this.counter = counter;
+    }
+
+    /** Opens a host's stores, with the least memory that the manual allows for that many groups. */
+    static RocksDbStores stores(Path directory, int groups) {
+        return new RocksDbStores(directory, Math.max(MIN_MEMORY_BYTES, groups * BYTES_PER_GROUP));
+    }
+
+    @Override
+    public Result update(Command command, WriteView store) {
+        long key = (command.index() * 0x9e3779b97f4a7c15L) >>> (Long.SIZE - KEY_BITS);
+        store.put(ByteBuffer.allocate(Long.BYTES).putLong(key).array(), command.copyBytes());
+        counter.restoreCount(counter.count() + 1);
+        return Result.of(command.index());
+    }
+
+    @Override
+    public Object lookup(Object query, ReadView store) {
+        return counter.count();
+    }
+}
