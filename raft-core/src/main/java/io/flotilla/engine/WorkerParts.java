@@ -108,7 +108,8 @@ final class WorkerParts {
         deletion = new ReplicaDeletion(
                 writes, snapshotScheduler, outbound, userCode, context.destroyed(), context.events());
         drainer = new Drainer(groups, timers, outbound, context.peers(), server);
-        compaction = new Compaction(groups, timers, context.incarnations());
+        compaction = new Compaction(
+                groups, timers, context.incarnations(), context.transfers().diskSpace());
         reclaimer = new LogReclaimer(number, context.logBudget(), groups, timers, compaction);
         WorkerServices services = createServices();
         Lifecycle.Host host = new Lifecycle.Host(

@@ -45,6 +45,7 @@ import io.flotilla.request.Proposal;
 import io.flotilla.request.Request;
 import io.flotilla.request.TransferRequest;
 import io.flotilla.snapshot.DiskReports;
+import io.flotilla.snapshot.DiskSpace;
 import io.flotilla.snapshot.OutgoingSnapshot;
 import io.flotilla.snapshot.SnapshotSaver;
 import io.flotilla.snapshot.SnapshotSlots;
@@ -437,6 +438,11 @@ final class WorkerServices implements ReplicaServices {
     @Override
     public boolean isHostDown(String hostId) {
         return !hostId.equals(hostId()) && context.links().isSilent(hostId, LogReclaimer.HOST_DOWN_NS, timers.nowNs());
+    }
+
+    @Override
+    public DiskSpace diskSpace() {
+        return context.transfers().diskSpace();
     }
 
     @Override

@@ -136,7 +136,7 @@ final class Raft {
                 becomeFollower(message.term(), message.kind().isFromLeader() ? message.from() : 0);
             }
             role.step(message);
-            if (!membership().learners().isEmpty()
+            if (!replicas.membership().learners().isEmpty()
                     && role.kind() == RoleKind.FOLLOWER
                     && passiveKind() == RoleKind.LEARNER) {
                 enterRole(passiveRole()); // the demotion of this voter has just been committed

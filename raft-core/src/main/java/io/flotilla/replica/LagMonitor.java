@@ -5,7 +5,6 @@ import io.flotilla.model.Message.LagReport;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.raft.Serving;
-import io.flotilla.rsm.StateDamage;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,7 +32,6 @@ final class LagMonitor {
     private final RaftNode raft;
     private final ReplicaServices services;
     private final ApplyLag lag;
-    private final StateDamage damage;
     private final boolean witness;
     private ServingState state = ServingState.CATCHING_UP;
 
@@ -55,6 +53,9 @@ final class LagMonitor {
     /** A copy of {@link ReplicaHandle#isStuck}, refreshed in maintenance and while the replica lags. */
     private boolean stuck;
 
+    /** A copy of {@link ReplicaHandle#isDamaged}, so that a write need not read it. */
+    private boolean damaged;
+
     /** On a leader: whether a member's last report may have shown a lag. On a member: whether its own may have. */
     private boolean reportedLag = true;
 
@@ -63,9 +64,13 @@ final class LagMonitor {
         this.raft = replica.raft();
         this.services = services;
         this.lag = new ApplyLag(Serving.lagLimitNs(replica.electionTimeoutNs()));
-        this.damage = replica.handle().machine().damage();
+        this.damaged = replica.handle().isDamaged();
         this.witness = replica.handle().isWitness();
         this.askAtNs = services.nowNs();
+    }
+
+    void onDamageChanged() {
+        damaged = replica.handle().isDamaged();
     }
 
     /** Called before the protocol gets a message. */
@@ -120,10 +125,11 @@ final class LagMonitor {
         }
     }
 
-    /** Whether the state machine is stuck, restoring a snapshot, or far behind. */
+    /** Whether the state machine is stuck, restoring a snapshot, on a full disk, or far behind. */
     boolean cannotServe() {
         return stuck
                 || replica.isInstalling()
+                || replica.isStateDiskFull()
                 || (!witness
                         && lag.roundAgeNs(services.nowNs())
                                 >= Math.max(MIN_HAND_OVER_NS, 2 * replica.electionTimeoutNs()));
@@ -131,7 +137,7 @@ final class LagMonitor {
 
     /** The lag as a member reports it; 0 if there is nothing to report. */
     private long reportedNs() {
-        return lagNs != LagReport.UNKNOWN && damage.reason() != null ? lagNs | LagReport.DAMAGED : lagNs;
+        return lagNs != LagReport.UNKNOWN && damaged ? lagNs | LagReport.DAMAGED : lagNs;
     }
 
     /** Makes sure that the leader learns of a lag no later than of the acknowledged entries. */
@@ -145,7 +151,10 @@ final class LagMonitor {
     /** Measures the lag, and returns whether {@link #process} must run. Call in each iteration that had work. */
     boolean check() {
         measure();
-        return reportedNs() > 0 || reportedLag || state != ServingState.SERVING;
+        return reportedNs() > 0
+                || reportedLag
+                || state != ServingState.SERVING
+                || (replica.isStateDiskFull() && leads());
     }
 
     /** Publishes the state and sends the reports that are due. It may give the protocol work. */
@@ -153,7 +162,7 @@ final class LagMonitor {
         publishState();
         if (leads()) {
             askMembers(protocolNowNs);
-            if (replica.isInstalling()) {
+            if (replica.isInstalling() || replica.isStateDiskFull()) {
                 replica.successors(protocolNowNs).forEach(member -> handOverIfDue(member, protocolNowNs));
             }
         } else if (raft.leaderId() != 0 && (reportedNs() == 0 ? reportedLag : tryAskLeader())) {
@@ -176,7 +185,7 @@ final class LagMonitor {
         }
         long appliesInNs = lag.update(replica.readableIndex(), raft.applyTo(), services.nowNs());
         stuck = stuck && replica.handle().isStuck();
-        measuredNs = stuck || replica.isInstalling() ? LagReport.UNKNOWN : appliesInNs;
+        measuredNs = stuck || replica.isInstalling() || replica.awaitsSpace() ? LagReport.UNKNOWN : appliesInNs;
         raft.serving().setLag(measuredNs);
         long nextNs = lag.isWithinLimit(measuredNs) ? 0 : measuredNs;
         if (nextNs != lagNs) {
@@ -213,7 +222,7 @@ final class LagMonitor {
         if (!tryAsk()) {
             return;
         }
-        if (damage.reason() != null) {
+        if (damaged) {
             HandOver.successors(replica, services, false, protocolNowNs).forEach(replica.handOver()::request);
         }
         reportedLag = false;
@@ -244,7 +253,8 @@ final class LagMonitor {
         }
         boolean sends = services.tryTakeRepeatTurn(replica.leaderHost())
                 || skippedReports == MAX_SKIPPED_REPORTS
-                || (replica.isInstalling() && replica.offers().isNeeded());
+                || ((replica.isInstalling() || replica.awaitsSpace())
+                        && replica.offers().isNeeded());
         skippedReports = sends ? 0 : skippedReports + 1;
         return sends;
     }
@@ -292,6 +302,10 @@ final class LagMonitor {
     /** Describes a lag for the replica's status; null if there is none, or it has only just begun. */
     @Nullable
     String problem() {
+        if (replica.awaitsSpace()) {
+            return "paused, because its state disk is full; it continues when the disk has room. Free space, or rebuild"
+                    + " the replica if its group has deleted data since";
+        }
         if (lagNs == 0
                 || raft.leaderId() == 0
                 || (lagNs == LagReport.UNKNOWN

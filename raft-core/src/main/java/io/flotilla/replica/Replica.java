@@ -43,6 +43,7 @@ public final class Replica extends Scheduled {
     private MemberHosts hosts;
     private final ApplyFeed feed;
     private final @Nullable GroupClock clock;
+    private final @Nullable SpacePause space;
     private final ProposalBatcher batcher;
     /** Created on demand and dropped when the replica sleeps, like {@link #offers}. */
     private @Nullable PendingRequests requests;
@@ -92,6 +93,7 @@ public final class Replica extends Scheduled {
         this.lastReadId = firstReadId;
         this.feed = new ApplyFeed(this, raft, handle.machine(), services);
         this.clock = GroupClock.of(this, services);
+        this.space = SpacePause.of(raft, handle, services.diskSpace());
         this.snapshots = new Snapshots(this, raft, feed, services);
         this.status = new StatusPublisher(this, raft, handle, services);
         this.lag = new LagMonitor(this, services);
@@ -160,6 +162,16 @@ public final class Replica extends Scheduled {
 
     public boolean isInstalling() {
         return waitingLog != null;
+    }
+
+    /** Whether this follower has paused, because its state disk is full. */
+    public boolean awaitsSpace() {
+        return space != null && space.isWaiting();
+    }
+
+    /** Whether the state is in a directory on a full disk. */
+    boolean isStateDiskFull() {
+        return space != null && space.isDiskFull();
     }
 
     /** Sets a status text that overrides the usual one; null clears it. */
@@ -245,6 +257,9 @@ public final class Replica extends Scheduled {
             lag.onReport(report, nowNs);
             return;
         }
+        if (message instanceof Message.MatchedByAll) {
+            mark(SNAPSHOTS);
+        }
         lag.beforeMessage(message);
         if (clock != null) {
             clock.onMessage(message);
@@ -254,6 +269,9 @@ public final class Replica extends Scheduled {
     }
 
     public void onInput(LocalInput input, long nowNs) {
+        if (input instanceof LocalInput.MatchDue) {
+            mark(SNAPSHOTS);
+        }
         observeClock();
         raft.step(input, nowNs);
     }
@@ -461,7 +479,7 @@ public final class Replica extends Scheduled {
         // Applying entries on this thread steps the protocol again, which may produce another update. Each pass of the
         // loop makes progress.
         while (failure == null) {
-            boolean fed = feed.submitNextTask(raft.applyTo());
+            boolean fed = feed.submitNextTask(space == null ? raft.applyTo() : space.applyLimit(feed.appliedIndex()));
             if (raft.hasUpdate()) {
                 handleUpdate(raft.update());
             } else if (!fed) {
@@ -642,9 +660,11 @@ public final class Replica extends Scheduled {
 
     private void quarantine(String reason, @Nullable Throwable cause, boolean durable) {
         if (failure == null) {
-            disable(reason, cause);
-            handle.publishQuarantine(reason);
-            services.onFailure(key, reason, cause, durable);
+            boolean forSpace = handle.machine().isForLackOfSpace(cause);
+            String text = forSpace ? reason + "; the replica restarts by itself once its disk has room" : reason;
+            disable(text, cause);
+            handle.publishQuarantine(text, forSpace);
+            services.onFailure(key, text, cause, durable && !forSpace);
         }
     }
 
@@ -675,9 +695,15 @@ public final class Replica extends Scheduled {
         return behind == null ? protocol : protocol.equals("ok") ? behind : protocol + "; " + behind;
     }
 
-    /** Measures the apply lag, about once a second. Returns whether the replica must be processed. */
+    /** Runs the periodic checks, about once a second. Returns whether the replica must be processed. */
     public boolean checkLag() {
+        snapshots.recheckCompaction();
         return lag.maintain();
+    }
+
+    /** Called when the state's mark of damage was set or cleared. */
+    public void onDamageChanged() {
+        lag.onDamageChanged();
     }
 
     /** Refreshes the status text. */
@@ -770,9 +796,9 @@ public final class Replica extends Scheduled {
         return handle.config().electionTimeoutMs() * 1_000_000L;
     }
 
-    /** Schedules a sync of an on-disk state machine; false if there is nothing to sync. */
+    /** Schedules a sync of an on-disk state machine; false if there is nothing to sync, or no space for it. */
     public boolean requestSync() {
-        return feed.requestSync();
+        return !isStateDiskFull() && feed.requestSync();
     }
 
     /** Whether a sync was requested, and waits for the end of another task. */

@@ -96,6 +96,7 @@ public final class ReplicaHandle {
     /** Whether the state machine was left unopened for an entry that the log has since dropped. */
     private volatile boolean openable;
 
+    private volatile boolean failedForSpace;
     private volatile boolean invited;
     private volatile boolean replacement;
     private volatile boolean destroyed;
@@ -391,6 +392,16 @@ public final class ReplicaHandle {
     /** Publishes the description of a stuck state machine call. Pass null once the call has returned. */
     public void publishStuck(@Nullable String text) {
         stuck = text;
+    }
+
+    /** Whether the replica is quarantined only until its state disk has room. */
+    public boolean hasFailedForSpace() {
+        return failedForSpace;
+    }
+
+    void publishQuarantine(String reason, boolean forSpace) {
+        failedForSpace = forSpace;
+        publishQuarantine(reason);
     }
 
     public void publishQuarantine(String reason) {

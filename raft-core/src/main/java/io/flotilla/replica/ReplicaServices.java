@@ -15,6 +15,7 @@ import io.flotilla.request.Proposal;
 import io.flotilla.request.Request;
 import io.flotilla.request.TransferRequest;
 import io.flotilla.snapshot.DiskReports;
+import io.flotilla.snapshot.DiskSpace;
 import io.flotilla.spi.LogDb;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -131,6 +132,8 @@ public interface ReplicaServices extends PeerStatus, Responder, SnapshotServices
     Measurements metrics();
 
     DiskReports diskReports();
+
+    DiskSpace diskSpace();
 
     /** Takes a turn for a ReadIndex request or quorum confirmation; false if it must wait for a congested link. */
     boolean tryTakeReadTurn(Replica replica, boolean isRepeat);

@@ -124,6 +124,10 @@ public final class RetainedLog {
         return new LogSize(applied.size(0, last, Unit.BYTES), applied.size(0, last, Unit.BLOCKS));
     }
 
+    long bytesAfter(long index) {
+        return applied.size(index, raft.lastIndex(), Unit.BYTES);
+    }
+
     void onApplied(long lastIndex, int length) {
         add(lastIndex, length, 1);
         if (retention != null) {

@@ -15,12 +15,14 @@ public abstract class Scheduled {
         SUSPECTED_LOSS(4),
         /** Replicas that wait for a snapshot thread. */
         SNAPSHOT(8),
-        /** On-disk state machines that wait for their sync. */
-        SYNC(16),
+        /** On-disk state machines that wait for a sync that frees much. */
+        URGENT_SYNC(16),
         /** Replicas that had no leader at the last removal probe. */
         LEADERLESS(32),
         /** Suspended replicas that keep a timer for the deadlines of pending requests. */
-        SUSPENDED_WITH_TIMER(64);
+        SUSPENDED_WITH_TIMER(64),
+        /** On-disk state machines that wait for their turn to sync. */
+        PACED_SYNC(128);
 
         private final int bit;
 

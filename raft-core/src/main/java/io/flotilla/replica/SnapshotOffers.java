@@ -352,11 +352,14 @@ public final class SnapshotOffers {
                 .toList();
     }
 
-    /** Whether the {@link WaitingLog} must not grow. An older leader would not say when a quorum needs this replica. */
+    /**
+     * Whether the log must not grow, because the replica cannot apply it. An older leader would not say when a quorum
+     * needs this replica.
+     */
     public boolean refusesEntries() {
         WaitingLog log = replica.waitingLog();
         return switch (log == null ? WaitingLog.Limit.NONE : log.limit()) {
-            case NONE -> false;
+            case NONE -> replica.awaitsSpace() && !isNeeded() && leaderHasMemberNotices();
             case BUDGET ->
                 ((failedRestore != null && !failedRestore.isRetrySlow(services.nowNs()))
                                 || replica.handle().awaitsUpgrade())

@@ -352,8 +352,14 @@ public final class Snapshots implements RetainedLog.Owner {
                 || !callers.isEmpty()
                 || faults != null
                 || retained.awaitsCover()
-                || hasCoveredEntries()
                 || hasReachedThreshold();
+    }
+
+    /** Call periodically. A new snapshot or match index causes a compaction at once, and other changes through this. */
+    void recheckCompaction() {
+        if (hasCoveredEntries()) {
+            replica.mark(Scheduled.SNAPSHOTS);
+        }
     }
 
     private boolean hasCoveredEntries() {
@@ -599,6 +605,11 @@ public final class Snapshots implements RetainedLog.Owner {
     /** The index up to which the log can be compacted; 0 for none. */
     long compactionIndex() {
         return retained.compactionIndex(coveredIndex());
+    }
+
+    /** The size of the applied log that no sync covers yet. */
+    public long unsyncedBytes() {
+        return retained.bytesAfter(feed.syncedIndex());
     }
 
     public RetainedLog retained() {

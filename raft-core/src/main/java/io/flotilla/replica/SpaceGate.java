@@ -14,17 +14,23 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps commands out of a leader's log that would fill the state disks of its quorum. A committed command must be
- * applied, and a directory state machine whose write fails is quarantined. So a refusal is the only way to keep the
- * group running. It affects only what enters the log.
+ * applied, so a refusal is the only way to keep the group running. It affects only what enters the log.
+ *
+ * <p>Disks of one size never fill at quite the same time. So once a quorum is near its reserve, the fullest voter counts
+ * too. It would otherwise {@linkplain SpacePause pause} before the deletions that free the other disks.
  */
 final class SpaceGate {
     /** The approximate disk overhead of a command, beyond its payload. */
     private static final int OVERHEAD_BYTES = 64;
+
+    /** A disk with fewer reserves than this free is near its reserve. */
+    private static final int NEAR_RESERVES = 3;
 
     private final RaftNode leader;
     private final DiskReports reports;
@@ -82,18 +88,34 @@ final class SpaceGate {
     /** Without any full voter, a missing quorum is not this gate's concern. */
     private boolean hasRoom(ReserveUse use) {
         List<Long> full = fullVoters(use);
-        return full.isEmpty() || leader.serving().hasQuorumWithout(full);
+        return full.isEmpty() || (leader.serving().hasQuorumWithout(full) && !protectsMinority(use));
     }
 
     private List<Long> fullVoters(ReserveUse use) {
-        List<Long> full = new ArrayList<>(0);
+        return voters(report -> leftBytes(report) < report.keptBytes(use));
+    }
+
+    /** A minority may use half of what a quorum keeps. A voter that has paused already gains nothing from a refusal. */
+    private boolean protectsMinority(ReserveUse use) {
+        return !voters(report -> leftBytes(report) < report.keptBytes(use) / 2 && !report.isBelowFloor())
+                        .isEmpty()
+                && !leader.serving()
+                        .hasQuorumWithout(voters(report -> report.freeBytes() < NEAR_RESERVES * report.reserveBytes()));
+    }
+
+    private List<Long> voters(Predicate<Report> condition) {
+        List<Long> found = new ArrayList<>(0);
         members.voters().forEach((id, host) -> {
             Report report = reports.of(host);
-            if (report != null && report.freeBytes() - pendingBytes(report) < report.keptBytes(use)) {
-                full.add(id);
+            if (report != null && condition.test(report)) {
+                found.add(id);
             }
         });
-        return full;
+        return found;
+    }
+
+    private long leftBytes(Report report) {
+        return report.freeBytes() - pendingBytes(report);
     }
 
     /** The unapplied proposals are among the unmeasured ones, unless the state machine is stalled. */
@@ -114,8 +136,10 @@ final class SpaceGate {
         String disks = fullVoters(use).stream()
                 .map(id -> describe(Objects.requireNonNull(members.voters().get(id)), use))
                 .collect(Collectors.joining("; "));
-        return new FlotillaException.Busy("group " + groupId
-                + " refuses commands, because no quorum of its reachable voters has space on its state disk: " + disks
+        String cause = leader.serving().hasQuorumWithout(fullVoters(use))
+                ? "its state disks are nearly full, and not every voter has space on its state disk: "
+                : "no quorum of its reachable voters has space on its state disk: ";
+        return new FlotillaException.Busy("group " + groupId + " refuses commands, because " + cause + disks
                 + ". Commands resume when there is space; to delete data, run flotilla open-reserve,"
                 + " or call NodeHost.openReserve");
     }

@@ -591,11 +591,19 @@ public final class ReplicaMachine {
         } catch (StorageFullException e) {
             syncFailed = false;
             throw e;
+        } catch (Exception e) {
+            syncFailed = !isForLackOfSpace(e);
+            throw e;
         } finally {
             busy = false;
             onReturn();
         }
         return index;
+    }
+
+    /** Whether a directory state machine has failed only for a full disk, so that a new instance may open its state. */
+    public boolean isForLackOfSpace(@Nullable Throwable failure) {
+        return directory != null && Causes.find(failure, StorageFullException.class) != null;
     }
 
     /**

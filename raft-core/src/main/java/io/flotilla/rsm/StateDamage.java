@@ -5,7 +5,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Whether a state machine has reported damage that no later snapshot has disproved. Thread safe. */
 public final class StateDamage {
-    private static final int MAX_CAUSES = 16;
     private static final int MAX_REASON_CHARS = 500;
 
     private volatile @Nullable String reason;
@@ -29,15 +28,9 @@ public final class StateDamage {
 
     /** Sets the mark if {@code failure}, or one of its causes, is a {@link DamagedStateException}. */
     public void onFailure(Throwable failure) {
-        Throwable cause = failure;
-        for (int depth = 0; cause != null && depth < MAX_CAUSES; depth++) {
-            if (cause instanceof DamagedStateException) {
-                if (mark(String.valueOf(cause.getMessage()))) {
-                    listener.run();
-                }
-                return;
-            }
-            cause = cause.getCause();
+        DamagedStateException damage = Causes.find(failure, DamagedStateException.class);
+        if (damage != null && mark(String.valueOf(damage.getMessage()))) {
+            listener.run();
         }
     }
 

@@ -34,6 +34,15 @@ public final class DiskReports {
             return disk.freeBytes();
         }
 
+        public long reserveBytes() {
+            return disk.reserveBytes();
+        }
+
+        /** Whether the followers on that disk pause. */
+        public boolean isBelowFloor() {
+            return disk.freeBytes() < DiskUsage.floorOf(disk.reserveBytes());
+        }
+
         /** The free space that such a command must leave. */
         public long keptBytes(ReserveUse use) {
             long reserve = disk.reserveBytes();

@@ -49,7 +49,9 @@ public final class DiskSpace {
     private final List<Claim> claims = new ArrayList<>();
 
     private final DiskReports reports = new DiskReports();
-    private volatile boolean stateDiskLow;
+
+    /** The roots of state directories whose disk was within its reserve a moment ago. */
+    private volatile Map<Path, DiskUsage> lowStateDisks = Map.of();
 
     /** Each directory is null if it is unknown, and its disk is then not protected. */
     public DiskSpace(@Nullable Path snapshotDirectory, @Nullable Path stateDirectory) {
@@ -59,15 +61,32 @@ public final class DiskSpace {
 
     /** Whether a disk of the state machines had less free space than its reserve a moment ago. Does not block. */
     public boolean isStateDiskLow() {
-        return stateDiskLow;
+        return !lowStateDisks.isEmpty();
     }
 
     public DiskReports reports() {
         return reports;
     }
 
-    public void setStateDiskLow(boolean low) {
-        stateDiskLow = low;
+    public void setLowStateDisks(Map<Path, DiskUsage> byRoot) {
+        lowStateDisks = byRoot;
+    }
+
+    /** Whether the disk of a replica's directory was below its floor a moment ago. Does not block. */
+    public boolean isStateDiskFull(Path directory) {
+        DiskUsage usage = lowUsageOf(directory);
+        return usage != null && usage.freeBytes() < DiskUsage.floorOf(usage.reserveBytes());
+    }
+
+    /** Whether that disk has room for the recovery of a state machine, and for its next writes. Does not block. */
+    public boolean hasRoomToOpen(Path directory) {
+        DiskUsage usage = lowUsageOf(directory);
+        return usage == null || usage.freeBytes() >= usage.reserveBytes() / 4;
+    }
+
+    private @Nullable DiskUsage lowUsageOf(Path directory) {
+        Map<Path, DiskUsage> low = lowStateDisks;
+        return low.isEmpty() ? null : low.get(directory.getParent());
     }
 
     /**

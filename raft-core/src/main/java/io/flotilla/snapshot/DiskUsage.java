@@ -45,4 +45,9 @@ public record DiskUsage(FileStore disk, long freeBytes, long totalBytes) {
     public boolean isLow() {
         return freeBytes < reserveBytes();
     }
+
+    /** Below this, followers pause, and RocksDB runs no compaction. No leader admits a command that goes so far. */
+    public static long floorOf(long reserveBytes) {
+        return reserveBytes / 16;
+    }
 }

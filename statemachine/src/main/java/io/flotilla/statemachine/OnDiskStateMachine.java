@@ -66,7 +66,7 @@ public interface OnDiskStateMachine<C> extends AutoCloseable {
      * Reports the index of the last command that would survive a power failure now: 0 if none is known to, or -1 (the
      * default) if this state machine does not report one. Implement it if many groups share a database, so that one
      * flush serves them all. The engine then calls {@link #sync} only for commands that no flush has covered for a
-     * whole round of syncs, which is about 5 s.
+     * whole round of syncs, which takes from 5 s to about a minute.
      *
      * <p>Called in place of {@code sync}, with the same threading, so updates wait while it blocks. Any thread may
      * advance the value, for example in a volatile field. Read the applied index <em>before</em> a flush begins, and

@@ -151,9 +151,9 @@ public final class Hibernation implements ReplicaHooks {
             }
             wakeFor(replica, message);
         }
-        if (pacer.hasBacklog()
+        if (message instanceof Message.Replicate
                 && replica.raft().leaderId() == 0
-                && message instanceof Message.Replicate
+                && pacer.hasBacklog()
                 && message.from() == scheduler.firstCandidate(replica)) {
             pacer.onPeerProgress(timers.protocolNowNs());
         }

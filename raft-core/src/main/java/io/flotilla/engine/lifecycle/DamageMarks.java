@@ -35,6 +35,7 @@ public final class DamageMarks {
         if (replica.isOnDisk()) {
             writes.add(recordWrite(handle));
         }
+        replica.onDamageChanged();
         handle.notifyWatcher();
         groups.touch(replica);
     }

@@ -7,6 +7,7 @@ import io.flotilla.model.LocalInput;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.replica.Replica;
+import io.flotilla.snapshot.DiskSpace;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,6 +36,10 @@ public final class Compaction {
      */
     private static final long MIN_ENTRIES = 64;
 
+    /** A sync that frees this much log is not paced. */
+    private static final long URGENT_SYNC_BYTES = 1 << 20;
+
+    private final DiskSpace space;
     private final ActiveReplicas groups;
     private final Timers timers;
     private final PeerIncarnations incarnations;
@@ -43,7 +48,8 @@ public final class Compaction {
     /** When a sync last failed for lack of space. */
     private long fullNs;
 
-    public Compaction(ActiveReplicas groups, Timers timers, PeerIncarnations incarnations) {
+    public Compaction(ActiveReplicas groups, Timers timers, PeerIncarnations incarnations, DiskSpace space) {
+        this.space = space;
         this.incarnations = incarnations;
         this.groups = groups;
         this.timers = timers;
@@ -87,7 +93,7 @@ public final class Compaction {
         groups.touch(replica);
         announceMinMatch(replica, 1);
         if (replica.isOnDisk() && replica.snapshots().retained().awaitsCover()) {
-            syncs.add(replica);
+            syncs.addUrgent(replica);
         }
         discardUnneeded(replica);
     }
@@ -106,7 +112,12 @@ public final class Compaction {
 
     private void compact(Replica replica) {
         if (replica.isOnDisk()) {
-            syncs.add(replica);
+            // On a disk that is low, deletions must reach the files soon.
+            if (replica.snapshots().unsyncedBytes() >= URGENT_SYNC_BYTES || space.isStateDiskLow()) {
+                syncs.addUrgent(replica);
+            } else {
+                syncs.addPaced(replica);
+            }
             discardUnneeded(replica);
         }
     }

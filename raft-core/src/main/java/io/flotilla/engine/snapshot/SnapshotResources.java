@@ -5,6 +5,7 @@ import io.flotilla.config.SnapshotLimits;
 import io.flotilla.engine.runtime.TaskPool;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.snapshot.DiskReports;
+import io.flotilla.snapshot.DiskSpace;
 import io.flotilla.snapshot.HostSnapshots;
 import io.flotilla.snapshot.MeteredWork;
 import io.flotilla.snapshot.OutgoingSnapshot;
@@ -72,6 +73,10 @@ public final class SnapshotResources {
 
     HostSnapshots storage() {
         return storage;
+    }
+
+    public DiskSpace diskSpace() {
+        return storage.space();
     }
 
     public DiskReports diskReports() {

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Pauses the leaders whose entries a step worker has no memory for, and invites them again in order. Owned by that
- * worker. It also pauses the leader of a replica whose {@link io.flotilla.replica.WaitingLog} is at its limit.
+ * worker. It also pauses the leader of a replica whose {@link io.flotilla.replica.WaitingLog} is at its limit,
+ * or whose state disk is full.
  *
  * <p>It needs no messages of its own, so it works with leaders of any release. The refusal is an ordinary rejection,
  * after which the leader sends a probe and waits. The invitation is the delayed answer to that probe.
@@ -53,7 +54,7 @@ public final class RefusedAppends {
                 || append.previousIndex() > replica.raft().lastIndex()) {
             return message;
         }
-        if (replica.isInstalling()
+        if ((replica.isInstalling() || replica.awaitsSpace())
                 && extendsLog(replica.raft(), append)
                 && replica.offers().refusesEntries()) {
             return append.blocks().isEmpty() ? null : append.probeAfter(); // the leader repeats its probe

@@ -96,14 +96,18 @@ public final class StateDiskWatch implements EngineAgent {
 
     private void measure() {
         Map<FileStore, Disk> measured = new LinkedHashMap<>();
+        Map<Path, DiskUsage> low = new LinkedHashMap<>();
         for (Path root : directories.roots()) {
             DiskUsage usage = DiskUsage.of(root);
             if (usage != null) {
                 measured.putIfAbsent(usage.disk(), new Disk(root, usage));
+                if (usage.isLow()) {
+                    low.put(root, usage);
+                }
             }
         }
         disks = List.copyOf(measured.values());
-        engine.snapshots().space().setStateDiskLow(disks.stream().anyMatch(disk -> disk.usage.isLow()));
+        engine.snapshots().space().setLowStateDisks(low);
     }
 
     /** A report of an idle disk is repeated less often, unless a leader that has missed it would fill the disk. */

@@ -9,7 +9,9 @@ import io.flotilla.replica.ReplicaHandle;
 import java.time.Duration;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * Watches the replicas that are quarantined or cannot open. They process no messages, so this class asks the peers
  * whether the group has removed them or was destroyed, and deletes them if so. It also tells placement which of them,
  * and of the damaged replicas, to replace, and restarts a replica that has waited for an upgrade that it no longer
- * needs. Thread safe.
+ * needs, or for disk space. Thread safe.
  */
 public final class FailedReplicas {
     private static final Logger LOG = LoggerFactory.getLogger(FailedReplicas.class);
@@ -56,6 +58,7 @@ public final class FailedReplicas {
     private final RecoveryContext host;
     private final CopyVerifier verifier;
     private final Runnable wake;
+    private final SpaceRestarts spaceRestarts;
     private final NavigableMap<Long, Watch> watches = new ConcurrentSkipListMap<>();
     private final Map<Long, Replaced> replaced = new ConcurrentSkipListMap<>();
 
@@ -63,6 +66,7 @@ public final class FailedReplicas {
         this.verifier = verifier;
         this.host = host;
         this.wake = wake;
+        this.spaceRestarts = new SpaceRestarts(host);
     }
 
     boolean isEmpty() {
@@ -124,13 +128,16 @@ public final class FailedReplicas {
     void poll() {
         long nowNs = host.nowNs();
         int queries = 0;
+        Set<Long> failed = new TreeSet<>(watches.keySet());
+        failed.removeIf(groupId -> isRebuilding(groupId) || !host.hasFailed(groupId));
+        spaceRestarts.poll(failed);
         for (Map.Entry<Long, Watch> each : new TreeMap<>(watches).entrySet()) {
             long groupId = each.getKey();
             Watch watch = each.getValue();
             ReplicaCatalog.Entry entry = host.lifecycle().slots.recorded(groupId);
             ReplicaHandle handle = host.replicas().member(groupId);
             if (handle != null && handle.isOpenable() && !handle.status().hasFailed()) {
-                if (host.lifecycle().restarts.reopen(groupId)) {
+                if (host.lifecycle().restarts.reopen(Set.of(groupId))) {
                     watches.remove(groupId);
                 }
             } else if (entry == null
@@ -188,6 +195,11 @@ public final class FailedReplicas {
         }
         replaced.put(key.groupId(), new Replaced(key.replicaId(), earlier));
         return true;
+    }
+
+    private boolean isRebuilding(long groupId) {
+        Watch watch = watches.get(groupId);
+        return watch != null && watch.rebuilding;
     }
 
     private boolean needsReplacement(long groupId) {

@@ -4,10 +4,10 @@ import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.engine.Engine;
-import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.rsm.WitnessMachine;
 import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.statemachine.StateMachineFactory;
+import java.util.Set;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -78,12 +78,13 @@ public final class ReplicaRestarts {
     }
 
     /**
-     * Queues the restart of a replica that was started without its state machine, and can now open it; false if the
-     * queue is full.
+     * Queues the restart of replicas that lack a working state machine, and can now open it; false if the queue is full.
      */
-    public boolean reopen(long groupId) {
+    public boolean reopen(Set<Long> groupIds) {
         StartQueue queue = new StartQueue(engine);
-        var unused = queue.add(meter -> reopen(groupId, meter));
+        for (long groupId : groupIds) {
+            var unused = queue.add(meter -> reopen(groupId, meter));
+        }
         return queue.submit();
     }
 
@@ -92,11 +93,10 @@ public final class ReplicaRestarts {
         if (reopening == null) {
             return;
         }
-        ReplicaHandle handle = reopening.handle();
         try {
-            lifecycle.start(handle.config(), reopening.factory(), null, null, meter);
+            lifecycle.start(reopening.settings(), reopening.factory(), null, null, meter);
         } catch (FlotillaException e) {
-            LOG.error("{} cannot be restarted: {}", handle.key(), e.getMessage());
+            LOG.error("the replica of group {} cannot be restarted: {}", groupId, e.getMessage());
             lifecycle.slots.onStartFailed(groupId, e);
         }
     }

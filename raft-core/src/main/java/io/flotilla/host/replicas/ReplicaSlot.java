@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 final class ReplicaSlot {
+    private static final CompletableFuture<@Nullable Void> DONE = CompletableFuture.completedFuture(null);
+
     enum State {
         AWAITING_INVITATION,
         /** A state machine is being opened: for a start, for an invitation, or to install a snapshot. */
@@ -38,7 +40,7 @@ final class ReplicaSlot {
 
     private volatile State state;
     private @Nullable GroupConfig joinSettings;
-    private CompletableFuture<@Nullable Void> opened = CompletableFuture.completedFuture(null);
+    private CompletableFuture<@Nullable Void> opened = DONE;
     private volatile @Nullable CompletableFuture<@Nullable Void> stopped;
 
     /** @param joinSettings the settings of a replica that waits for an invitation; null for one that starts at once */
@@ -83,7 +85,7 @@ final class ReplicaSlot {
     void onActivated() {
         state = State.RUNNING;
         joinSettings = null;
-        opened = CompletableFuture.completedFuture(null);
+        opened = DONE;
     }
 
     /** Returns to the previous state if {@code opening} ended without activating a replica. */

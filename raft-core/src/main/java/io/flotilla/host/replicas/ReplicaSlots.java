@@ -45,8 +45,8 @@ public final class ReplicaSlots {
     /** An {@link Opening} for an invitation. */
     record Join(Opening opening, GroupConfig settings) {}
 
-    /** A running replica that its next start replaces. */
-    record Reopening(ReplicaHandle handle, StateMachineFactory factory) {}
+    /** A replica that is started again without a call of the application. */
+    record Reopening(GroupConfig settings, StateMachineFactory factory) {}
 
     /** Whether a recorded replica is stopped or was resumed, and its status if it runs in quarantine. */
     record Restart(boolean startable, @Nullable String quarantine) {}
@@ -381,11 +381,19 @@ public final class ReplicaSlots {
         synchronized (lock) {
             ReplicaSlot slot = slots.get(groupId);
             ReplicaHandle handle = replicas.member(groupId);
-            if (slot == null || handle == null || isCancelled(slot) || !handle.isOpenable()) {
+            ReplicaCatalog.Entry entry = catalog.get(groupId);
+            if (slot == null && entry != null && !closed && failures.hasFailedToOpen(groupId)) {
+                StateMachineFactory factory = entry.failedFactory;
+                return factory == null ? null : new Reopening(entry.settings, factory);
+            }
+            if (slot == null
+                    || handle == null
+                    || isCancelled(slot)
+                    || !(handle.isOpenable() || handle.hasFailedForSpace())) {
                 return null;
             }
             slot.resumed = true;
-            return new Reopening(handle, slot.factory);
+            return new Reopening(handle.config(), slot.factory);
         }
     }
 

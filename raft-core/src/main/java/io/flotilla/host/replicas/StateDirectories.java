@@ -260,6 +260,12 @@ public final class StateDirectories {
                 : List.of(new RecordWrite(RecordKeys.directoryKey(key), RecordCodec.encode(location.record)));
     }
 
+    /** The directory of a replica; null if it has none. Reads no file. */
+    public @Nullable ReplicaDirectory find(ReplicaKey key) {
+        Location location = locations.get(key);
+        return location == null ? null : tryResolve(location.record);
+    }
+
     public boolean has(ReplicaKey key) {
         return locations.containsKey(key);
     }

@@ -40,7 +40,7 @@ record Disk(long freeBytes, long reserveBytes) {
     }
 
     boolean isBelowFloor() {
-        return freeBytes < reserveBytes / 16;
+        return freeBytes < DiskUsage.floorOf(reserveBytes);
     }
 
     /** Whether commands are refused for lack of space, or soon will be. */

@@ -1,6 +1,7 @@
 package io.flotilla.rocksdb;
 
 import io.flotilla.statemachine.DamagedStateException;
+import io.flotilla.statemachine.StorageFullException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -22,7 +23,10 @@ final class Failures {
         if (hasCode(cause, Status.Code.Corruption) || LOST_FILE.matcher(message).find()) {
             return damage(directory, message, cause);
         }
-        return new UncheckedIOException(new IOException("RocksDB failed in " + directory + ": " + message, cause));
+        String text = "RocksDB failed in " + directory + ": " + message;
+        // A new instance is safe even after a failed fsync: its recovery copies the valid WAL into a synced table.
+        boolean full = cause.getStatus() != null && cause.getStatus().getSubCode() == Status.SubCode.NoSpace;
+        return new UncheckedIOException(new IOException(text, full ? new StorageFullException(text, cause) : cause));
     }
 
     /** The exception for each call after a failed write or sync. */

@@ -48,6 +48,12 @@ class EpisodeTest {
 
     @ParameterizedTest
     @EnumSource
+    void replicaReturnsOnceItsDiskHasRoom(FullStateDisks.Kind kind) {
+        forEachSeed(seed -> FullStateDisks.run(seed, kind));
+    }
+
+    @ParameterizedTest
+    @EnumSource
     void replicaThatCannotApplyStaysContained(RestoreFaults.Kind kind) {
         forEachSeed(seed -> RestoreFaults.run(seed, kind));
     }

@@ -32,6 +32,7 @@ public final class Episodes {
             new Row(4, 0, kinds(SnapshotFaults.Kind.values(), SnapshotFaults::run)),
             new Row(8, 1, single("directories", DirectoryFaults::run)),
             new Row(8, 2, kinds(StateDiskFaults.Kind.values(), StateDiskFaults::run)),
+            new Row(8, 7, kinds(FullStateDisks.Kind.values(), FullStateDisks::run)),
             new Row(8, 2, kinds(RestoreFaults.Kind.values(), RestoreFaults::run)),
             new Row(8, 3, single("large messages", LargeMessages::run)),
             new Row(8, 3, single("a stalled client", StalledClient::run)),

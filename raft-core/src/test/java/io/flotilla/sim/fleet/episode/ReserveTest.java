@@ -145,6 +145,19 @@ class ReserveTest {
     }
 
     @Test
+    void fullestVoterCountsOnceAQuorumIsNearItsReserveAndUntilItPauses() throws IOException {
+        leave(RESERVE / 2 - 1, "h3");
+        assertThat(ordinary()).isNull();
+
+        leave(2 * RESERVE, "h2");
+        assertThat(ordinary()).hasMessageContainingAll("not every voter has space", "host h3 has 399999 bytes free");
+        assertThat(propose(FREEING)).isNull();
+
+        leave(RESERVE / 20, "h3");
+        assertThat(ordinary()).isNull();
+    }
+
+    @Test
     void newLeaderRefusesToo() throws IOException {
         leaveOnAll(RESERVE - 1);
         String former = hosts.leader();
