@@ -103,6 +103,7 @@ public final class RequestRouter {
     private final LeadershipTransferPacer transfers;
     private final StalledRequests stalled;
     private final LargeRequests large;
+    private final LateReads lateReads;
 
     private long nextRequestId;
     private long nextTransferPosition;
@@ -138,6 +139,7 @@ public final class RequestRouter {
                 timers,
                 this::isLeaderSilent,
                 this::fail);
+        this.lateReads = new LateReads(table, host.peers(), groups, outbound, userCode, this::fail);
         this.stalled = new StalledRequests(table, host.memory(), userCode, timers.nowNs());
         this.nextRequestId = (random >>> (2 * WORKER_BITS) << WORKER_BITS) | worker;
     }
@@ -149,7 +151,7 @@ public final class RequestRouter {
 
     /** Whether no request waits, so that {@link #poll} has nothing to do. */
     public boolean isEmpty() {
-        return table.isEmpty() && large.isEmpty();
+        return table.isEmpty() && large.isEmpty() && lateReads.isEmpty();
     }
 
     public void reportGauges(Gauges gauges) {
@@ -237,6 +239,7 @@ public final class RequestRouter {
             return;
         }
         CompletableFuture<R> result = host.events().onGroupCall(call, call.deadlineNs() - timers.nowNs());
+        lateReads.onServedLocally(call);
         // The call may have failed already, and the caller's code must not run on this thread.
         userCode.deliver(call, () -> call.follow(result));
     }
@@ -346,8 +349,9 @@ public final class RequestRouter {
 
     // ---- waiting for a leader ---------------------------------------------------------------------------------------
 
+    /** A remote caller's read does not wait here, because that caller may reach the next leader sooner. */
     private static boolean mayWaitForLeader(Request request) {
-        return request instanceof ReadRequest
+        return (request instanceof ReadRequest read && !read.isForRemoteCaller())
                 || request instanceof ReadyRequest
                 || request instanceof MembershipRequest
                 || request instanceof ReconfigureRequest
@@ -504,6 +508,7 @@ public final class RequestRouter {
     }
 
     public void onLookupResponse(HostMessage.LeaderLookupResponse response, String fromHost) {
+        lateReads.onLookupResponse(response, fromHost);
         onLookup(response.groupId(), lookup.onResponse(response, fromHost));
     }
 
@@ -698,6 +703,7 @@ public final class RequestRouter {
         table.takeIf(State.IN_STATE_MACHINE, entry -> entry.request().future().isDone());
         stalled.shed(timers.nowNs());
         large.poll();
+        lateReads.poll(nextRequestId, timers.nowNs());
         rerouteUnsent();
         retryWaiting();
         pollLookups();

@@ -96,6 +96,11 @@ final class RequestTable {
         return next != null ? next : byKey.firstKey();
     }
 
+    /** The keys below {@code bound}, in rising order. */
+    List<Long> keysBelow(State state, long bound) {
+        return List.copyOf(queues(state).byKey.headMap(bound).keySet());
+    }
+
     void add(State state, long key, Entry entry) {
         Queues queues = queues(state);
         queues.byKey.computeIfAbsent(key, unused -> new ArrayList<>(1)).add(entry);

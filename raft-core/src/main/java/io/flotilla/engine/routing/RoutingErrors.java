@@ -103,6 +103,16 @@ public final class RoutingErrors {
                 Outcome.UNKNOWN, "host " + hostId + " fell silent before its response was complete");
     }
 
+    static FlotillaException readUnanswered(String hostId) {
+        return new FlotillaException.LeadershipLost(
+                Outcome.NOT_APPLIED, "the leader's host " + hostId + " fell silent before it answered the read");
+    }
+
+    static FlotillaException leaderReplaced(long groupId) {
+        return new FlotillaException.LeadershipLost(
+                Outcome.NOT_APPLIED, "the leader of group " + groupId + " changed before it answered the read");
+    }
+
     static FlotillaException leaderTimeout(Request request) {
         return request instanceof ReadyRequest
                 ? new FlotillaException.DeadlineExceeded(

@@ -1,5 +1,6 @@
 package io.flotilla.host.calls;
 
+import io.flotilla.FlotillaException;
 import io.flotilla.Routing;
 import io.flotilla.codec.GroupCall;
 import io.flotilla.request.GroupCallRequest;
@@ -19,9 +20,18 @@ public final class RetriedCall<R extends @Nullable Object> extends RetriedReques
         return new GroupCallRequest<>(groupId, call, timeoutNs, Routing.FORWARD);
     }
 
+    /** A repeated query would run beside the first one, and be no faster. */
     @Override
-    protected int requestBytes() {
+    protected boolean hasLongAttempts() {
         GroupCall<?> sent = call;
-        return sent instanceof GroupCall.Query query ? query.query().length : 0;
+        return sent instanceof GroupCall.Query;
+    }
+
+    /** A leader reports a timeout shortly before the deadline, so that its error arrives in time. */
+    @Override
+    protected boolean isLastFailure(FlotillaException failure) {
+        return hasLongAttempts()
+                && failure instanceof FlotillaException.DeadlineExceeded
+                && remainingNs() <= requests.attemptTimeoutNs() / 2;
     }
 }

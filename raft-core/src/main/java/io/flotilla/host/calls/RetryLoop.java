@@ -2,7 +2,6 @@ package io.flotilla.host.calls;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.config.Limits;
-import io.flotilla.engine.flow.Timings;
 import io.flotilla.request.CallerFuture;
 import io.flotilla.request.Futures;
 import java.util.concurrent.CompletableFuture;
@@ -35,9 +34,14 @@ public abstract class RetryLoop<T extends @Nullable Object> extends CallerFuture
     /** Called once for each failed attempt. Returns whether another attempt could succeed. */
     protected abstract boolean shouldRetry(FlotillaException failure);
 
-    /** The bytes that each attempt sends. */
-    protected int requestBytes() {
-        return 0;
+    /** Whether an attempt has the whole timeout. The router then ends it if the leader falls silent. */
+    protected boolean hasLongAttempts() {
+        return false;
+    }
+
+    /** Whether the caller should get this failure at its deadline, without another attempt before it. */
+    protected boolean isLastFailure(FlotillaException failure) {
+        return false;
     }
 
     /** The pause after an attempt, given the number of failures before it. */
@@ -62,10 +66,7 @@ public abstract class RetryLoop<T extends @Nullable Object> extends CallerFuture
     final CompletableFuture<T> start(long timeoutNs, long nowNs) {
 
         deadlineNs = nowNs + timeoutNs;
-        // A retry would send a large request again from its first byte, so its attempt has the whole timeout.
-        // The router ends that attempt if the leader falls silent.
-        boolean large = Timings.transferAllowanceNs(requestBytes()) > 0;
-        attemptNs = large ? timeoutNs : requests.attemptTimeoutNs();
+        attemptNs = hasLongAttempts() ? timeoutNs : requests.attemptTimeoutNs();
         attempt(Math.min(attemptNs, timeoutNs), nowNs);
         return this;
     }
@@ -95,11 +96,12 @@ public abstract class RetryLoop<T extends @Nullable Object> extends CallerFuture
         if (failure instanceof FlotillaException.DeadlineExceeded) {
             attemptNs = Math.min(2 * attemptNs, Limits.MAX_TIMEOUT.toNanos());
         }
-        requests.delay(groupId, pauseNs, (nothing, refusal) -> {
+        boolean isLast = isLastFailure(failure);
+        requests.delay(groupId, isLast ? Math.max(pauseNs, remainingNs()) : pauseNs, (nothing, refusal) -> {
             long nowNs = requests.nowNs();
             if (refusal != null) {
                 giveUp(Futures.toFlotillaException(refusal));
-            } else if (deadlineNs - nowNs <= 0) {
+            } else if (isLast || deadlineNs - nowNs <= 0) {
                 giveUp(failure);
             } else {
                 attempt(Math.min(attemptNs, deadlineNs - nowNs), nowNs);

@@ -3,6 +3,7 @@ package io.flotilla.host.calls;
 import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
 import io.flotilla.codec.SessionEntry;
+import io.flotilla.engine.flow.Timings;
 import io.flotilla.model.EntryKind;
 import io.flotilla.request.Proposal;
 import java.util.Arrays;
@@ -29,9 +30,10 @@ public class SessionProposal extends RetriedRequest<ProposalResult> {
         usesReserve = value;
     }
 
+    /** A retry would send a large command again from its first byte. */
     @Override
-    protected final int requestBytes() {
-        return entry.length;
+    protected final boolean hasLongAttempts() {
+        return Timings.transferAllowanceNs(entry.length) > 0;
     }
 
     /** Returns a copy of the user's command. */

@@ -278,7 +278,10 @@ final class ClientRouter implements ServerConnection.Events {
         for (ServerConnection connection : pool.established()) {
             if (!connection.isUsable()) {
                 avoid(connection);
-            } else if (nowNs - connection.refreshNs >= 0) {
+                continue;
+            }
+            watchLateReads(connection);
+            if (nowNs - connection.refreshNs >= 0) {
                 askForServers(connection);
             }
         }
@@ -306,6 +309,22 @@ final class ClientRouter implements ServerConnection.Events {
             if (replaced || ClientErrors.outcomeSoFar(call) == Outcome.NOT_APPLIED) {
                 abandon(call, "host " + suspect.hostId() + " fell silent before it answered");
             } else {
+                routes.refresh(route);
+            }
+        }
+    }
+
+    /**
+     * A server that answers keepalives may have lost its leadership, or forward to a leader that has. So the leader of
+     * a late read is looked up in each period, and the read moves only if that finds another.
+     */
+    private void watchLateReads(ServerConnection connection) {
+        boolean looksUp = connection.agePeriod(BUSY_TICK_MS * 1_000_000);
+        for (RemoteCall read : connection.lateReads()) {
+            Route route = read.route;
+            if (route != null && read.generation - route.lastLeaderSince < 0) {
+                abandon(read, "group " + read.groupId + " got another leader before the read was answered");
+            } else if (route != null && looksUp) {
                 routes.refresh(route);
             }
         }

@@ -253,7 +253,7 @@ final class LeaderRoutes {
     /** Asks one server. If its answer is late, the next server is asked too, and the first answer counts. */
     private void lookUp(Route route) {
         scheduleLookup(route, client.responseTimeoutNs() / 2_000_000);
-        ServerConnection server = pool.anyUsable(route.cursor++);
+        ServerConnection server = nextServer(route);
         if (server == null || (route.lookupsInFlight > 0 && extraLookups >= MAX_EXTRA_LOOKUPS)) {
             return;
         }
@@ -281,6 +281,16 @@ final class LeaderRoutes {
                 });
     }
 
+    /** The cursor alone can select one server several times in a row, while the search connects further ones. */
+    private @Nullable ServerConnection nextServer(Route route) {
+        ServerConnection server = pool.anyUsable(route.cursor++);
+        if (server != null && server.hostId().equals(route.lastAsked)) {
+            server = pool.anyUsable(route.cursor++);
+        }
+        route.lastAsked = server == null ? "" : server.hostId();
+        return server;
+    }
+
     private void onLookupEnded(Route route) {
         route.lookupsInFlight--;
         extraLookups -= route.lookupsInFlight > 0 ? 1 : 0;
@@ -291,6 +301,10 @@ final class LeaderRoutes {
         route.generation++;
         route.unknownAnswers = 0;
         route.leader = leader.hostId();
+        if (!route.lastLeader.equals(route.leader)) {
+            route.lastLeader = route.leader;
+            route.lastLeaderSince = route.generation;
+        }
         route.relay = pool.usable(leader.hostId()) == null ? namedBy : null;
         route.foundNs = client.nowNs();
         pool.connect(leader);

@@ -22,6 +22,11 @@ final class Route {
     /** Counts the successful lookups, so that news from before the last one can be ignored. */
     int generation;
 
+    /** The host that the last successful lookup has named, and the first generation in a row that has named it. */
+    String lastLeader = "";
+
+    int lastLeaderSince;
+
     /** The weight of the calls that have a connection. */
     long sentBytes;
     /** The newest command that has a connection, and when it got that; null once it has left the connection. */
@@ -42,6 +47,8 @@ final class Route {
     int unknownAnswers;
     /** Selects the server for the next lookup. */
     int cursor;
+    /** The host that got the last lookup. */
+    String lastAsked = "";
     /** Why the last lookup or call has failed; null after a success. */
     @Nullable
     FlotillaException problem;

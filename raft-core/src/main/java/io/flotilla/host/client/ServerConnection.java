@@ -77,6 +77,11 @@ final class ServerConnection {
     private @Nullable Handshake handshake;
 
     private long lastRequestId;
+    /** The last request ids when the current period of {@link #agePeriod} began, and when the one before it did. */
+    private long periodRequestId;
+
+    private long lateRequestId;
+    private long periodNs;
     private long sentBytes;
     private int longPolls;
     private long silentNs;
@@ -118,6 +123,26 @@ final class ServerConnection {
 
     List<RemoteCall> calls() {
         return List.copyOf(calls.values());
+    }
+
+    /** Lets time pass for {@link #lateReads}. Returns whether a period of half a response timeout has ended. */
+    boolean agePeriod(long passedNs) {
+        periodNs += passedNs;
+        if (periodNs < client.responseTimeoutNs() / 2) {
+            return false;
+        }
+        periodNs = 0;
+        lateRequestId = periodRequestId;
+        periodRequestId = lastRequestId;
+        return true;
+    }
+
+    /** The reads that have waited here for a whole period, and whose answer has not begun to arrive. */
+    List<RemoteCall> lateReads() {
+        return calls.values().stream()
+                .takeWhile(call -> call.requestId <= lateRequestId)
+                .filter(call -> call.kind == RemoteCall.Kind.GROUP && call.isReadOnly() && call.result == null)
+                .toList();
     }
 
     void add(RemoteCall call) {
