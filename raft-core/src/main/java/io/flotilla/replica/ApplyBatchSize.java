@@ -10,7 +10,9 @@ final class ApplyBatchSize {
     static final int MAX_ENTRIES = 16_384;
 
     private static final int FIRST_ENTRIES = 8;
-    private static final long SLICE_NS = 20_000_000L;
+    /** The time for the commands of one task, and again for its lookups. */
+    static final long SLICE_NS = 20_000_000L;
+
     private static final int FIXED_COST_FACTOR = 4;
     private static final int MAX_GROWTH = 8;
     private static final int LONG_TASKS_PER_PROBE = 4;

@@ -1,5 +1,6 @@
 package io.flotilla.replica;
 
+import io.flotilla.FlotillaException;
 import io.flotilla.HostMetrics;
 import io.flotilla.config.Limits;
 import io.flotilla.model.EntryBlock;
@@ -381,9 +382,24 @@ final class ApplyFeed {
             }
             synced = Math.max(synced, done.syncedIndex);
         }
+        if (!done.lookups.isEmpty()) {
+            takeBackLookups(done.lookups);
+        }
         done.clear();
         busy = false;
         return applies;
+    }
+
+    /** Puts the lookups for which a task had no time before those that have arrived since. */
+    private void takeBackLookups(List<LookupTask> ofTask) {
+        ofTask.removeIf(lookup -> {
+            FlotillaException cause = lookup.stopCause;
+            if (cause != null && !lookup.isDone()) {
+                services.runCallback(() -> lookup.abandon(cause));
+            }
+            return cause != null || lookup.isDone();
+        });
+        lookups.addAll(0, ofTask);
     }
 
     /** Called when the task has failed. No further entries are applied. */
@@ -425,8 +441,11 @@ final class ApplyFeed {
         reads.forEach(services::failAtDeadline);
     }
 
-    /** Removes the lookups that are in no task yet. */
-    List<LookupTask> takeLookups() {
+    /** Removes the lookups that are in no task yet. Those that the running task leaves over fail with {@code cause}. */
+    List<LookupTask> takeLookups(FlotillaException cause) {
+        if (busy) {
+            task().lookups.forEach(lookup -> lookup.stopCause = cause);
+        }
         List<LookupTask> all = new ArrayList<>(lookups);
         lookups.clear();
         return all;

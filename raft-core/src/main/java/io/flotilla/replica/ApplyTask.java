@@ -17,6 +17,7 @@ import io.flotilla.statemachine.CommandFailedException;
 import io.flotilla.statemachine.StorageFullException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,7 +35,7 @@ public final class ApplyTask implements ReplicaMachine.Results {
     final ApplyBatchSize size = new ApplyBatchSize();
     final List<EntryBlock> blocks = new ArrayList<>();
     final List<ProposalBatch> batches = new ArrayList<>();
-    /** Lookups that must not overlap with updates. They run after the entries. */
+    /** Lookups that must not overlap with updates. They run after the entries, for one slice of time. */
     final List<LookupTask> lookups = new ArrayList<>(0);
     /** The range to apply; empty if {@code low == high}. */
     long low;
@@ -123,11 +124,25 @@ public final class ApplyTask implements ReplicaMachine.Results {
             afterResults();
         }
         deliverCompletions();
-        if (failure == null) {
-            for (int i = 0; i < lookups.size(); i++) {
-                lookups.get(i).run();
+        if (failure == null && !lookups.isEmpty()) {
+            runLookups();
+        }
+    }
+
+    /** Leaves the lookups that do not fit in one slice to the next task, so that they take turns with commands. */
+    private void runLookups() {
+        long endNs = services.clockNs() + ApplyBatchSize.SLICE_NS;
+        BooleanSupplier hasTime = () -> services.clockNs() - endNs < 0;
+        for (int i = 0; i < lookups.size(); i++) {
+            if (!lookups.get(i).runWhile(hasTime)) {
+                return;
             }
         }
+    }
+
+    /** Changes whenever the state machine takes another command of this task. Thread safe. */
+    public long progress() {
+        return machine.readingIndex();
     }
 
     private List<EntryBlock> decompressedBlocks() {

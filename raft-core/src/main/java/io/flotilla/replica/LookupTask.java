@@ -4,6 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.request.HeldWakes;
 import io.flotilla.request.ReadRequest;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the state machine's lookup for reads whose index is applied, and completes them. */
@@ -11,7 +12,13 @@ public final class LookupTask implements GroupWork {
     private final ReplicaHandle handle;
     private final List<ReadRequest> reads;
     private final Completions completions;
+    /** The first read that is not served yet. Other threads read it only as a sign of progress. */
+    private int next;
+
     private volatile boolean done;
+    /** Why the rest of the reads must fail; null while the replica serves reads. Owned by the step worker. */
+    @Nullable
+    FlotillaException stopCause;
 
     /** @param reads must not change afterwards */
     LookupTask(ReplicaHandle handle, List<ReadRequest> reads, Completions completions) {
@@ -37,25 +44,41 @@ public final class LookupTask implements GroupWork {
     }
 
     @Override
+    public long progress() {
+        return next;
+    }
+
+    @Override
     public void run() {
+        runWhile(() -> true);
+    }
+
+    /**
+     * Serves reads until {@code hasTime}, which is asked after each one, denies. A later call continues.
+     *
+     * @return whether time is left, in which case all reads are served
+     */
+    boolean runWhile(BooleanSupplier hasTime) {
+        boolean inTime = true;
         try {
-            for (int i = 0; i < reads.size(); i++) {
-                ReadRequest read = reads.get(i);
+            for (; inTime && next < reads.size(); next++) {
+                ReadRequest read = reads.get(next);
                 if (read.isDone()) {
                     continue;
                 }
-                if (!read.isForRemoteCaller()) {
+                if (read.isForRemoteCaller()) {
+                    HeldWakes.hold(next < reads.size() - 1);
+                } else {
                     HeldWakes.release(); // the caller's callback may run here
-                    serve(read);
-                    continue;
                 }
-                HeldWakes.hold(i < reads.size() - 1);
                 serve(read);
+                inTime = hasTime.getAsBoolean();
             }
         } finally {
             HeldWakes.release();
         }
-        done = true;
+        done = next == reads.size();
+        return inTime;
     }
 
     private void serve(ReadRequest read) {

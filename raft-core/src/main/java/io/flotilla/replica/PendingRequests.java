@@ -518,7 +518,7 @@ final class PendingRequests {
         failAllAppended(cause);
         failReads(reads.takeAll(), cause);
         failReads(indexedReads.take(Long.MAX_VALUE), cause);
-        feed.takeLookups().forEach(lookup -> abandon(lookup, cause));
+        feed.takeLookups(cause).forEach(lookup -> abandon(lookup, cause));
         feed.handOverDeadlines(lookups);
         awaitingReady.forEach(request -> services.fail(request, cause));
         awaitingReady.clear();

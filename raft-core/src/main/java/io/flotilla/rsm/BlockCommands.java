@@ -192,6 +192,11 @@ final class BlockCommands implements CommandBatch, Command {
         return onCommand;
     }
 
+    /** See {@link ReplicaMachine#readingIndex}. */
+    long cursorIndex() {
+        return cursor.index();
+    }
+
     private boolean advance() {
         while (true) {
             while (inBlock && cursor.next()) {

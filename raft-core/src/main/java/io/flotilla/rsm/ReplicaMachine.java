@@ -523,6 +523,12 @@ public final class ReplicaMachine {
         return !APPLIED_INDEX_QUERY.equals(query) && machine.lookupMayBlock(query);
     }
 
+    /** The entry that a running update has reached. Any thread may call it, and may get an outdated value. */
+    public long readingIndex() {
+        BlockCommands commands = reused;
+        return commands == null ? 0 : commands.cursorIndex();
+    }
+
     /** Answers a query from the present state. */
     public @Nullable Object lookup(Object query) throws Exception {
         if (APPLIED_INDEX_QUERY.equals(query)) {

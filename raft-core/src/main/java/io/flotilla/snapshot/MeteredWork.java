@@ -10,6 +10,12 @@ public interface MeteredWork extends Runnable {
         return null;
     }
 
+    /** A number that changes while the running task makes progress, so that it is not stuck. Thread safe. */
+    default long progress() {
+        SnapshotMeter meter = meter();
+        return meter == null ? 0 : meter.bytes();
+    }
+
     /** Called when the task is slow or stuck, and another thread has replaced the one that runs it. */
     default void releaseThread() {}
 

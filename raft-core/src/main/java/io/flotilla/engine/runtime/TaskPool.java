@@ -208,7 +208,7 @@ public final class TaskPool {
         }
     }
 
-    /** Looks for tasks that have run for too long. Called periodically by step workers. */
+    /** Looks for tasks that have made no progress for too long. Called periodically by step workers. */
     public synchronized void checkForStuckTasks(long nowNs) {
         for (ApplyWorker worker : workers) {
             worker.checkForStuckTasks(nowNs);
@@ -218,8 +218,9 @@ public final class TaskPool {
     /** Replaces the threads whose task keeps other tasks waiting. Called by step workers, several times a second. */
     public synchronized void replaceBlockedThreads(long nowNs) {
         for (ApplyWorker worker : workers) {
-            if (worker.observe(nowNs) != null
-                    && nowNs - worker.seenNs >= BLOCKED_NS
+            worker.observe(nowNs);
+            if (worker.seen != null
+                    && nowNs - worker.blocksSinceNs >= BLOCKED_NS
                     && idle.get() == 0
                     && !queue.isEmpty()) {
                 worker.retire();
@@ -424,6 +425,8 @@ public final class TaskPool {
 
         private long seenNs;
         private long seenProgress;
+        /** Since when the task keeps others waiting. Only a save or a restore is excused by its progress. */
+        private long blocksSinceNs;
         /** Null unless the task is a save or a restore. Guarded by the pool's lock. */
         private @Nullable SnapshotPace pace;
 
@@ -528,9 +531,14 @@ public final class TaskPool {
         /** Returns the running task if it has made no progress since the last check; otherwise null. */
         private @Nullable Runnable observe(long nowNs) {
             Runnable now = current;
-            SnapshotMeter meter = now instanceof MeteredWork work ? work.meter() : null;
-            long progress = meter == null ? 0 : meter.bytes();
+            long progress = now instanceof MeteredWork work ? work.progress() : 0;
             if (now == null || now != seen || progress != seenProgress) {
+                if (now != seen || (now instanceof MeteredWork work && work.meter() != null)) {
+                    blocksSinceNs = nowNs;
+                }
+                if (now != null && now == seen) {
+                    publishReturn(now); // a task can consist of several calls
+                }
                 seen = now;
                 seenNs = nowNs;
                 seenProgress = progress;

@@ -13,6 +13,11 @@ public record ApplyWork(ApplyTask task, Inbox owner) implements GroupWork {
     }
 
     @Override
+    public long progress() {
+        return task.progress();
+    }
+
+    @Override
     public void run() {
         task.run();
         owner.post(new WorkerEvent.Applied(task));

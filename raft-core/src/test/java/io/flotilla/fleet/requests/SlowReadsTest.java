@@ -1,0 +1,238 @@
+package io.flotilla.fleet.requests;
+
+import static io.flotilla.fleet.Fleet.COMMAND;
+import static io.flotilla.fleet.Fleet.LONG;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.ClientAccess;
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.fleet.Fleet;
+import io.flotilla.sim.ClientProcess;
+import io.flotilla.sim.Stage;
+import io.flotilla.statemachine.StateMachineKind;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Group 1 is on h1 to h3, and led by h1. Its lookups take time. */
+class SlowReadsTest {
+    private static final byte[] QUERY = ByteBuffer.allocate(4).putInt(8).array();
+    private static final long HOUR_MS = 3_600_000;
+    /** Earlier releases repeated every read after 2 s. The rest is for the election and the second attempt. */
+    private static final long LEAVE_MS = 2_500;
+
+    enum Caller {
+        CLIENT,
+        CLIENT_BEHIND_A_RELAY,
+        NON_MEMBER,
+        FOLLOWER,
+        LEADER
+    }
+
+    /** The hosts that have begun a lookup, once for each. */
+    private final List<String> lookups = new ArrayList<>();
+
+    private Fleet fleet = create(StateMachineKind.CONCURRENT);
+    private long leaderLookupMs;
+
+    @AfterEach
+    void end() {
+        fleet.stage.world().end();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void slowQueryRunsOnce(Caller caller) {
+        var reader = reader(caller);
+        leaderLookupMs = 9_000;
+
+        fleet.await(reader.apply(LONG));
+
+        assertThat(lookups).containsExactly("h1");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void queryThatOutlastsItsTimeoutRunsOnce(Caller caller) {
+        var reader = reader(caller);
+        leaderLookupMs = 9_000;
+        long startMs = fleet.stage.nowMs();
+
+        var read = reader.apply(Duration.ofSeconds(5));
+
+        fleet.assertFails(read, FlotillaException.DeadlineExceeded.class, Outcome.NOT_APPLIED);
+        assertThat(fleet.stage.nowMs() - startMs).isBetween(5_000L, 5_050L);
+        assertThat(lookups).containsExactly("h1");
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "LEADER")
+    void frozenLeaderIsLeft(Caller caller) {
+        var reader = reader(caller);
+
+        fleet.stage.world().host(1).pause(HOUR_MS * 1_000_000);
+
+        assertAnsweredByAnotherHost(reader.apply(LONG));
+    }
+
+    /** Its transport still sends receipts, so it is not silent. */
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "LEADER")
+    void leaderWithHungStepWorkersIsLeft(Caller caller) {
+        var reader = reader(caller);
+
+        fleet.stage.hang("h1", IntStream.range(0, 8).mapToObj(i -> "step-" + i).toArray(String[]::new));
+
+        assertAnsweredByAnotherHost(reader.apply(LONG));
+    }
+
+    /** It still answers its caller's probes. */
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "LEADER")
+    void leaderWithoutItsFollowersIsLeft(Caller caller) {
+        var reader = reader(caller);
+
+        fleet.mute(1, 2);
+        fleet.mute(1, 3);
+
+        assertAnsweredByAnotherHost(reader.apply(LONG));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void hungLookupIsRepeatedOnTheNextLeader(Caller caller) {
+        var reader = reader(caller);
+        leaderLookupMs = HOUR_MS;
+        var read = reader.apply(LONG);
+        fleet.stage.runFor(7_000);
+
+        fleet.await(fleet.host(1).transferLeadership(1, 3, Fleet.TIMEOUT));
+
+        assertAnsweredByAnotherHost(read);
+        assertThat(lookups).containsExactly("h1", "h3");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void burstOfReadsTakesTurnsWithWritesAndIsNotStuck(StateMachineKind kind) {
+        use(kind);
+        CompletableFuture<?> reads = burst(3_000);
+
+        while (!reads.isDone()) {
+            fleet.await(fleet.host(1).propose(1, COMMAND, Duration.ofMillis(100)));
+            assertThat(fleet.host(1).status()).doesNotContain("STUCK");
+            fleet.stage.runFor(200);
+        }
+
+        assertThat(reads).isCompleted();
+        assertThat(lookups).hasSize(3_000);
+    }
+
+    @Test
+    void readsThatWaitForTheirTurnFailWhenTheReplicaStops() {
+        use(StateMachineKind.IN_MEMORY);
+        CompletableFuture<?> reads = burst(3_000);
+        fleet.stage.runFor(1_000);
+
+        var unused = fleet.host(1).groups().stopReplica(1);
+
+        fleet.until(reads::isDone, 500);
+        assertThat(fleet.failure(reads)).hasCauseInstanceOf(FlotillaException.Stopped.class);
+    }
+
+    @Test
+    void batchIsStuckOnlyWhileOneOfItsLookupsHangs() {
+        CompletableFuture<?> reads = burst(3_000);
+        fleet.stage.runFor(100);
+        leaderLookupMs = 14_000;
+        fleet.stage.runFor(100);
+        leaderLookupMs = 5;
+
+        fleet.until(() -> fleet.host(1).status().contains("STUCK"));
+        fleet.until(() -> !fleet.host(1).status().contains("STUCK"));
+
+        assertThat(reads).isNotDone();
+    }
+
+    @Test
+    void batchOfSlowCommandsIsNotStuck() {
+        Runnable[] slow = new Runnable[1];
+        slow[0] = () -> {
+            fleet.disk("h1", 1).duringNextUpdate(slow[0]);
+            fleet.stage.block("h1", 3_000);
+        };
+        fleet.disk("h1", 1).duringNextUpdate(slow[0]);
+
+        var writes = CompletableFuture.allOf(IntStream.range(0, 8)
+                .mapToObj(i -> fleet.host(1).propose(1, COMMAND, LONG))
+                .toArray(CompletableFuture<?>[]::new));
+
+        while (!writes.isDone()) {
+            assertThat(fleet.host(1).status()).doesNotContain("STUCK");
+            fleet.stage.runFor(500);
+        }
+    }
+
+    private Fleet create(StateMachineKind kind) {
+        Fleet created = Fleet.blocking(
+                        kind, (host, config) -> config.clients(ClientAccess.writers(ClientAccess.ANY_CLIENT)))
+                .create(1, 3);
+        for (String host : Fleet.HOSTS) {
+            created.disk(host, 1).beforeLookup = () -> {
+                lookups.add(host);
+                created.stage.block(host, host.equals("h1") ? leaderLookupMs : 0);
+            };
+        }
+        return created;
+    }
+
+    private void use(StateMachineKind kind) {
+        end();
+        fleet = create(kind);
+    }
+
+    private CompletableFuture<?> burst(int count) {
+        leaderLookupMs = 5;
+        return CompletableFuture.allOf(IntStream.range(0, count)
+                .mapToObj(i -> fleet.host(1).read(1, "count", LONG))
+                .toArray(CompletableFuture<?>[]::new));
+    }
+
+    /** Returns a reader that has found the leader. */
+    private Function<Duration, CompletableFuture<?>> reader(Caller caller) {
+        Function<Duration, CompletableFuture<?>> reader = switch (caller) {
+            case CLIENT, CLIENT_BEHIND_A_RELAY -> {
+                Stage stage = fleet.stage;
+                ClientProcess process = stage.startClient("h5", List.of("h4:1"), config -> {});
+                if (caller == Caller.CLIENT_BEHIND_A_RELAY) {
+                    Fleet.HOSTS.forEach(host -> process.network().setCut(host, true));
+                }
+                yield timeout -> process.client().query(1, QUERY, timeout);
+            }
+            case NON_MEMBER -> timeout -> fleet.host(4).query(1, QUERY, timeout);
+            case FOLLOWER -> timeout -> fleet.host(2).reads().onLeader(1, QUERY, timeout);
+            case LEADER -> timeout -> fleet.host(1).reads().onLeader(1, QUERY, timeout);
+        };
+        fleet.await(reader.apply(LONG));
+        fleet.stage.runFor(300);
+        fleet.await(reader.apply(LONG));
+        lookups.clear();
+        return reader;
+    }
+
+    private void assertAnsweredByAnotherHost(CompletableFuture<?> read) {
+        long startMs = fleet.stage.nowMs();
+        fleet.await(read);
+        assertThat(fleet.stage.nowMs() - startMs).isLessThan(LEAVE_MS);
+        assertThat(lookups).last().isNotEqualTo("h1");
+    }
+}
