@@ -83,6 +83,11 @@ class EpisodeTest {
     }
 
     @Test
+    void slowQueriesAreRepeatedOnlyAfterFaults() {
+        forEachSeed(SlowLookups::run);
+    }
+
+    @Test
     void directoriesStayWhole() {
         forEachSeed(DirectoryFaults::run);
     }

@@ -35,6 +35,7 @@ public final class Episodes {
             new Row(8, 2, kinds(RestoreFaults.Kind.values(), RestoreFaults::run)),
             new Row(8, 3, single("large messages", LargeMessages::run)),
             new Row(8, 3, single("a stalled client", StalledClient::run)),
+            new Row(4, 3, single("slow lookups", SlowLookups::run)),
             new Row(16, 4, single("an outage on thin links", ThinLinkOutage::run)),
             new Row(8, 5, kinds(IncompleteBatches.Kind.values(), IncompleteBatches::run)),
             new Row(8, 6, single("forgotten peers", ForgottenPeers::run)),

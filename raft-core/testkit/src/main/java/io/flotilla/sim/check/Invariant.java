@@ -104,7 +104,9 @@ public enum Invariant {
     /** @since 0.8 */
     RUNNING_CLIENTS("during a lasting fault, a running client soon writes, reads and receives whatever a new one does"),
     /** @since 0.10 */
-    EDITED_MEMBERS_REFUSED("edited initial members start no second group, and do not stop the running one");
+    EDITED_MEMBERS_REFUSED("edited initial members start no second group, and do not stop the running one"),
+    /** @since 0.10 */
+    SLOW_READS("a slow query is repeated only after a fault, leaves a failed leader, and takes turns with commands");
 
     private final String sentence;
 
