@@ -176,6 +176,11 @@ public final class ClusterClient implements GroupCaller, AutoCloseable {
         return client.maxMessageBytes();
     }
 
+    @Override
+    public long maxBytesInMemory() {
+        return client.maxBytesInMemory();
+    }
+
     /** Returns warnings about future problems, such as an expiring certificate; empty if there are none. */
     public List<String> warnings() {
         return client.warnings();

@@ -40,7 +40,8 @@ public interface GroupCaller {
     CompletableFuture<Session> openSession(long groupId, Duration timeout);
 
     /**
-     * Performs a linearizable read.
+     * Performs a linearizable read. It is sent again only if its server falls silent, its connection breaks or the
+     * leader changes, so a slow query runs once.
      *
      * @return the result of the state machine's {@code lookup}. Fails with {@link FlotillaException.LookupFailed} if
      *     that throws, or returns something other than a {@code byte[]} or null
@@ -63,5 +64,14 @@ public interface GroupCaller {
      */
     default int maxMessageBytes() {
         return Limits.MAX_LARGE_MESSAGE_BYTES;
+    }
+
+    /**
+     * Returns the bytes that this caller's requests in flight may hold together; its {@code maxBytesInMemory} setting.
+     *
+     * @since 0.10
+     */
+    default long maxBytesInMemory() {
+        return Long.MAX_VALUE;
     }
 }

@@ -417,6 +417,11 @@ public final class NodeHost implements GroupCaller, AutoCloseable {
         return host.maxMessageBytes();
     }
 
+    @Override
+    public long maxBytesInMemory() {
+        return host.maxBytesInMemory();
+    }
+
     /**
      * Returns when this host's certificate chain or its CA expires, whichever is first; empty unless TLS uses PEM
      * files. Thread safe; does not block.

@@ -9,6 +9,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.config.Limits;
 import io.flotilla.shards.client.Finder;
 import io.flotilla.shards.client.HostChecks;
+import io.flotilla.shards.client.LoadShare;
 import io.flotilla.shards.client.Poll;
 import io.flotilla.shards.client.Router;
 import io.flotilla.shards.client.SearchRange;
@@ -77,6 +78,7 @@ public final class Shards {
     private final ShardScheduler scheduler;
     private final Sender router;
     private final Finder finder;
+    private final LoadShare loadShare;
     private final int retentionSeconds;
 
     private Shards(
@@ -84,11 +86,13 @@ public final class Shards {
             ShardScheduler scheduler,
             Sender router,
             Finder finder,
+            LoadShare loadShare,
             int retentionSeconds) {
         this.groups = groups;
         this.scheduler = scheduler;
         this.router = router;
         this.finder = finder;
+        this.loadShare = loadShare;
         this.retentionSeconds = retentionSeconds;
     }
 
@@ -135,7 +139,8 @@ public final class Shards {
                 timeout -> caller instanceof ClusterClient client
                         ? client.name(timeout)
                         : CompletableFuture.completedFuture(""));
-        return new Shards(caller, scheduler, sender, finder, DEFAULT_RETENTION_SECONDS);
+        LoadShare loadShare = new LoadShare(likelyOwners, caller == null ? Long.MAX_VALUE : caller.maxBytesInMemory());
+        return new Shards(caller, scheduler, sender, finder, loadShare, DEFAULT_RETENTION_SECONDS);
     }
 
     /**
@@ -151,7 +156,7 @@ public final class Shards {
                 || retention.compareTo(Duration.ofSeconds(Envelope.MAX_RETENTION_SECONDS)) > 0) {
             throw new FlotillaException.InvalidRequest("the retention must be 1 s to 30 days, not " + retention);
         }
-        return new Shards(groups, scheduler, router, finder, (int)
+        return new Shards(groups, scheduler, router, finder, loadShare, (int)
                 retention.plusNanos(999_999_999).toSeconds());
     }
 
@@ -296,6 +301,10 @@ public final class Shards {
             SearchRange range, byte[] query, byte @Nullable [] cursor, int limit, Duration timeout) {
         ShardLimits.requireWithin("the limit of a page", limit, MAX_PAGE_KEYS);
         return finder.search(range, sized(query).clone(), cursor, limit, timeout);
+    }
+
+    LoadShare loadShare() {
+        return loadShare;
     }
 
     ShardScheduler scheduler() {

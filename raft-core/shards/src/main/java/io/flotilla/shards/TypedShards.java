@@ -7,6 +7,7 @@ import io.flotilla.shards.client.BulkLoad;
 import io.flotilla.shards.client.MatchStream;
 import io.flotilla.shards.format.Failures;
 import io.flotilla.shards.format.Names;
+import io.flotilla.shards.format.RowKeys;
 import io.flotilla.statemachine.Result;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,6 +34,9 @@ import org.jspecify.annotations.Nullable;
  * @since 0.8
  */
 public final class TypedShards<C, Q, R> {
+    /** The memory of a command in flight beyond its key and payload: headers, a usual request id, and objects. */
+    private static final int CALL_OVERHEAD_BYTES = 256;
+
     private final Shards shards;
     private final GroupCodec<C, Q, R> codec;
 
@@ -119,9 +123,14 @@ public final class TypedShards<C, Q, R> {
      * repeated until its timeout. Only the calling thread reads the input and runs {@code onResult}; an exception of
      * either ends the load, and the commands in flight may still apply.
      *
+     * <p>Whatever their windows, the loads of one {@link Shards} have at most 512 commands in flight to a group, and
+     * hold at most a quarter of the caller's {@code maxBytesInMemory}, so that other calls are not refused. A load
+     * stops in an outage: when a command times out, and its group has applied none of the load's commands for a third
+     * of that timeout. The unsent commands of the window then fail with the outcome {@code NOT_APPLIED}.
+     *
      * @param commands read once, as the window has room
      * @param window the most commands that are read from the input and not yet complete, 1 to 65,536
-     * @param timeout for each command
+     * @param timeout for each command, from when it is first sent
      * @param onResult gets each command that has a result
      * @throws FlotillaException.InvalidRequest if the window or the timeout is out of range
      * @throws java.util.concurrent.CancellationException if the thread is interrupted
@@ -167,7 +176,8 @@ public final class TypedShards<C, Q, R> {
                 window,
                 timeout,
                 shards.scheduler(),
-                (each, left) -> send(each.key(), each.requestId(), each.command(), left),
+                shards.loadShare(),
+                each -> request(each.key(), each.requestId(), each.command()),
                 Objects.requireNonNull(onResult, "onResult"));
         boolean running = true;
         while (running) {
@@ -190,10 +200,29 @@ public final class TypedShards<C, Q, R> {
     }
 
     private CompletableFuture<R> send(String key, @Nullable String requestId, C command, Duration timeout) {
-        int version = command instanceof VersionedCommand versioned ? versioned.applicationVersion() : 0;
+        int version = versionOf(command);
         return Failures.checked(() ->
                         shards.propose(keyOf(key), requestId, version, encode(codec.commands(), command), timeout))
                 .thenApply(this::decodeResult);
+    }
+
+    private BulkLoad.Request<R> request(String key, @Nullable String requestId, C command) {
+        try {
+            byte[] routingKey = keyOf(key);
+            byte[] payload = encode(codec.commands(), command);
+            int version = versionOf(command);
+            return new BulkLoad.Request<>(
+                    RowKeys.hash(routingKey),
+                    (long) routingKey.length + payload.length + CALL_OVERHEAD_BYTES,
+                    left -> Failures.checked(() -> shards.propose(routingKey, requestId, version, payload, left))
+                            .thenApply(this::decodeResult));
+        } catch (FlotillaException e) {
+            return new BulkLoad.Request<>(0, 0, left -> CompletableFuture.failedFuture(e));
+        }
+    }
+
+    private int versionOf(C command) {
+        return command instanceof VersionedCommand versioned ? versioned.applicationVersion() : 0;
     }
 
     private static byte[] keyOf(String key) {

@@ -301,6 +301,10 @@ public final class HostAssembly {
         return config.maxMessageBytes();
     }
 
+    public long maxBytesInMemory() {
+        return engine.memory().budget().limitBytes();
+    }
+
     public HostInfo info() {
         List<GroupInfo> infos = new ArrayList<>();
         replicas.all().forEach(handle -> infos.add(handle.info()));

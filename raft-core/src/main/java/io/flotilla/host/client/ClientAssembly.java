@@ -69,9 +69,11 @@ public final class ClientAssembly {
     private final AtomicBoolean closing = new AtomicBoolean();
 
     private final int maxMessageBytes;
+    private final long maxBytesInMemory;
 
     private ClientAssembly(ClientConfig config, Clock clock, ClientTransport transport) {
         this.maxMessageBytes = config.maxMessageBytes();
+        this.maxBytesInMemory = config.maxBytesInMemory();
         this.transport = transport;
         RandomSource random = Objects.requireNonNullElseGet(config.random(), SplitMixRandom::seededBySystem);
         AgentRunner custom = config.agentRunner();
@@ -202,6 +204,10 @@ public final class ClientAssembly {
 
     public int maxMessageBytes() {
         return maxMessageBytes;
+    }
+
+    public long maxBytesInMemory() {
+        return maxBytesInMemory;
     }
 
     public List<String> warnings() {

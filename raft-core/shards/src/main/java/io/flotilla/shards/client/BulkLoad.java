@@ -21,21 +21,42 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
-import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Proposes the commands of an input, a window at a time, and one at a time for each key. One thread at a time calls
  * {@link #advance}, and only that call runs the caller's code.
+ *
+ * <p>A command of the window waits for its key's previous one, and then for the {@link LoadShare}. Its timeout starts
+ * when it is first sent.
  */
 public final class BulkLoad<C, R> {
     private static final int MAX_WINDOW = 65_536;
     private static final long FIRST_PAUSE_MS = 10;
     private static final long MAX_PAUSE_MS = 1_000;
 
+    /**
+     * An encoded command.
+     *
+     * @param hash that of its key
+     * @param bytes the memory that it holds in flight
+     * @param send starts an attempt with that timeout, and does not throw
+     */
+    public record Request<R>(long hash, long bytes, Function<Duration, CompletableFuture<R>> send) {}
+
     /** One command. Only {@link #advance} changes its fields. */
     private final class Call {
         final long index;
         final KeyedCommand<C> command;
+        /** Null until it is the next one to be sent. */
+        @Nullable
+        Request<R> request;
+
+        boolean wasSent;
+        /** The likely group of its last attempt. */
+        long group;
+
         long deadlineMs;
         long pauseMs = FIRST_PAUSE_MS;
 
@@ -49,7 +70,8 @@ public final class BulkLoad<C, R> {
     private final int window;
     private final long timeoutMs;
     private final ShardScheduler scheduler;
-    private final BiFunction<KeyedCommand<C>, Duration, CompletableFuture<R>> propose;
+    private final LoadShare share;
+    private final Function<KeyedCommand<C>, Request<R>> encode;
     private final BiConsumer<? super KeyedCommand<C>, ? super R> onResult;
 
     /** The commands in the window, by key. Only the first one of each key is in flight. */
@@ -59,6 +81,16 @@ public final class BulkLoad<C, R> {
 
     /** The keys with a command that may still apply, late or in a repeated load. Later commands must not pass it. */
     private final Set<String> interrupted = new HashSet<>();
+
+    /** The commands that wait only for the share. */
+    private final ArrayDeque<Call> ready = new ArrayDeque<>();
+    /** By group: when it has last applied a command of this load. */
+    private final Map<Long, Long> appliedMs = new HashMap<>();
+
+    /** One object, so that the share notes a waiting load once. */
+    private final Runnable wake = this::requestAdvance;
+    /** The failure that has shown an outage; null while the load continues. */
+    private @Nullable FlotillaException outage;
 
     private long taken;
     private long applied;
@@ -73,14 +105,16 @@ public final class BulkLoad<C, R> {
             int window,
             Duration timeout,
             ShardScheduler scheduler,
-            BiFunction<KeyedCommand<C>, Duration, CompletableFuture<R>> propose,
+            LoadShare share,
+            Function<KeyedCommand<C>, Request<R>> encode,
             BiConsumer<? super KeyedCommand<C>, ? super R> onResult) {
         ShardLimits.requireWithin("the window of a bulk load", window, MAX_WINDOW);
         this.input = input;
         this.window = window;
         this.timeoutMs = Poll.millisOf(timeout);
         this.scheduler = scheduler;
-        this.propose = propose;
+        this.share = share;
+        this.encode = encode;
         this.onResult = onResult;
     }
 
@@ -98,12 +132,14 @@ public final class BulkLoad<C, R> {
             anyDue = next;
         }
         steps.forEach(Runnable::run);
-        while (inWindow() < window && failures.size() < LoadReport.MAX_FAILURES && input.hasNext()) {
+        sendReady();
+        while (inWindow() < window && !isStopped() && input.hasNext()) {
             Call call = new Call(taken++, input.next());
             Queue<Call> ofKey = open.computeIfAbsent(call.command.key(), key -> new ArrayDeque<>(1));
             ofKey.add(call);
             if (ofKey.size() == 1) {
-                start(call);
+                ready.add(call);
+                sendReady(); // the input may block
             }
         }
         return inWindow() == 0 ? CompletableFuture.completedFuture(false) : next;
@@ -112,61 +148,101 @@ public final class BulkLoad<C, R> {
     /** Call it when the load has ended. */
     public LoadReport<C> report() {
         failures.sort(Comparator.comparingLong(LoadReport.Failure::index));
-        return new LoadReport<>(applied, failures, failures.size() < LoadReport.MAX_FAILURES || !input.hasNext());
+        return new LoadReport<>(applied, failures, !isStopped() || !input.hasNext());
     }
 
     private long inWindow() {
         return taken - applied - failures.size();
     }
 
-    private void start(Call call) {
-        if (interrupted.contains(call.command.key())) {
-            post(() -> onFailure(
-                    call,
-                    new FlotillaException.Unavailable(
-                            Outcome.NOT_APPLIED,
-                            "it was not sent, because an earlier command of its key has failed; repeat them in order",
-                            null)));
-        } else {
-            call.deadlineMs = scheduler.nowMs() + timeoutMs;
-            attempt(call);
+    private boolean isStopped() {
+        return outage != null || failures.size() >= LoadReport.MAX_FAILURES;
+    }
+
+    private void sendReady() {
+        for (Call call = ready.poll(); call != null; call = ready.poll()) {
+            if (outage != null) {
+                failUnsent(call, "the load has stopped in an outage: " + outage.getMessage());
+            } else if (interrupted.contains(call.command.key())) {
+                failUnsent(call, "an earlier command of its key has failed; repeat them in order");
+            } else if (!trySend(call)) {
+                ready.addFirst(call);
+                return;
+            }
         }
     }
 
-    private void attempt(Call call) {
-        var unused = propose.apply(call.command, new Poll(scheduler, call.deadlineMs).left())
-                .whenComplete((result, failure) -> post(
-                        failure == null
-                                ? () -> onSuccess(call, result)
-                                : () -> onFailure(call, Failures.cause(failure))));
+    private void failUnsent(Call call, String reason) {
+        String what = call.wasSent ? "it was refused, and not sent again" : "it was not sent";
+        FlotillaException cause = Failures.retryLater(what + ", because " + reason);
+        post(() -> fail(call, cause));
     }
 
-    private void onSuccess(Call call, R result) {
+    private boolean trySend(Call call) {
+        Request<R> request = call.request != null ? call.request : encode.apply(call.command);
+        call.request = request;
+        long group = share.groupOf(request.hash);
+        if (!share.tryAcquire(group, request.bytes, wake)) {
+            return false;
+        }
+        call.group = group;
+        if (!call.wasSent) {
+            call.wasSent = true;
+            call.deadlineMs = scheduler.nowMs() + timeoutMs;
+        }
+        // The share is released here, because an exception of the caller's code may end the load at any time.
+        var unused = request.send
+                .apply(new Poll(scheduler, call.deadlineMs).left())
+                .whenComplete((result, failure) -> {
+                    long endMs = scheduler.nowMs();
+                    share.release(group, request.bytes);
+                    post(
+                            failure == null
+                                    ? () -> onSuccess(call, result, endMs)
+                                    : () -> onFailure(call, Failures.cause(failure), endMs));
+                });
+        return true;
+    }
+
+    private void onSuccess(Call call, R result, long endMs) {
         applied++;
+        appliedMs.put(call.group, endMs);
         onResult.accept(call.command, result);
         startNextOfKey(call);
     }
 
     /** A bulk load is meant to saturate the servers, so it backs off and retries after {@code Busy}. */
-    private void onFailure(Call call, Throwable cause) {
-        if (cause instanceof FlotillaException.Busy busy
-                && busy.outcome() == Outcome.NOT_APPLIED
-                && scheduler.nowMs() + 2 * call.pauseMs < call.deadlineMs) {
-            scheduler.schedule(call.pauseMs, () -> post(() -> attempt(call)));
+    private void onFailure(Call call, Throwable failure, long endMs) {
+        FlotillaException cause = failure instanceof FlotillaException known
+                ? known
+                : new FlotillaException.Unavailable(Outcome.UNKNOWN, failure.toString(), failure);
+        boolean isBusy = cause instanceof FlotillaException.Busy && cause.outcome() == Outcome.NOT_APPLIED;
+        if (isBusy && scheduler.nowMs() + 2 * call.pauseMs < call.deadlineMs) {
+            scheduler.schedule(call.pauseMs, () -> post(() -> ready.addFirst(call)));
             call.pauseMs = Math.min(MAX_PAUSE_MS, 2 * call.pauseMs);
-        } else {
-            if (!(cause instanceof FlotillaException.InvalidRequest
-                    || cause instanceof FlotillaException.PayloadTooBig)) {
-                interrupted.add(call.command.key());
-            }
-            failures.add(new LoadReport.Failure<>(
-                    call.index,
-                    call.command,
-                    cause instanceof FlotillaException known
-                            ? known
-                            : new FlotillaException.Unavailable(Outcome.UNKNOWN, cause.toString(), cause)));
-            startNextOfKey(call);
+            return;
         }
+        if (outage == null && (isBusy || Failures.isUnanswered(cause)) && isGroupDown(call, endMs)) {
+            outage = cause;
+        }
+        fail(call, cause);
+    }
+
+    /**
+     * Whether the group of a failed command has applied nothing of this load for much of that command's timeout. The
+     * backoff gives up after a third of the timeout at the earliest.
+     */
+    private boolean isGroupDown(Call call, long endMs) {
+        long startMs = call.deadlineMs - timeoutMs;
+        return endMs - Math.max(startMs, appliedMs.getOrDefault(call.group, startMs)) > timeoutMs / 3;
+    }
+
+    private void fail(Call call, FlotillaException cause) {
+        if (!(cause instanceof FlotillaException.InvalidRequest || cause instanceof FlotillaException.PayloadTooBig)) {
+            interrupted.add(call.command.key());
+        }
+        failures.add(new LoadReport.Failure<>(call.index, call.command, cause));
+        startNextOfKey(call);
     }
 
     private void startNextOfKey(Call ended) {
@@ -175,8 +251,12 @@ public final class BulkLoad<C, R> {
         if (ofKey.isEmpty()) {
             open.remove(ended.command.key());
         } else {
-            start(ofKey.element());
+            ready.add(ofKey.element());
         }
+    }
+
+    private void requestAdvance() {
+        post(() -> {});
     }
 
     /** Queues a step for the next {@link #advance}. Any thread may call it. */
