@@ -106,7 +106,8 @@ public final class ShardInspector {
     /**
      * Lists the pending events and messages of all groups, and the returned messages, oldest first.
      *
-     * @param from null for the first page, which also has overdue timers and slow calls, and then {@link Backlog#next}
+     * @param from null for the first page, which also has overdue timers, slow calls and busy keys, and then
+     *     {@link Backlog#next}
      */
     public CompletableFuture<Backlog> backlog(@Nullable Map<Long, byte[]> from, int limit, Duration timeout) {
         Map<Long, byte[]> cursors = from == null ? Map.of() : from;

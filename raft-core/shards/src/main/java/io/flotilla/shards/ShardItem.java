@@ -40,7 +40,10 @@ public record ShardItem(
         RETURNED,
         /** A message's id, which its sender and its receiver keep briefly after the delivery, for deduplication. */
         MESSAGE_ID,
-        /** A recent command, timer or message that took over a second. */
+        /**
+         * A recent command, timer or message that took over a second. Since 0.10, also a key that took much of a busy
+         * group's time; its name is {@code busy}.
+         */
         SLOW
     }
 }

@@ -1,7 +1,10 @@
 package io.flotilla.shards.client;
 
 import io.flotilla.shards.ShardStatus;
+import io.flotilla.shards.format.BacklogQuery;
+import io.flotilla.shards.format.BusyKeys;
 import io.flotilla.shards.format.Failures;
+import io.flotilla.shards.format.ItemPage;
 import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.Report;
@@ -18,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Builds a {@link ShardStatus} from the map and from the groups that answer. */
@@ -46,6 +50,7 @@ public final class StatusReader {
             asked.put(
                     id,
                     calls.report(id)
+                            .thenCompose(report -> withBusyKeys(calls, id, report))
                             .handle((report, failure) -> failure == null
                                     ? new Answer(
                                             ShardState.decode(report.state()),
@@ -74,6 +79,29 @@ public final class StatusReader {
                                     (leftBehind, large) -> build(
                                             map, problemsOf(map, mapReport.obstacle(), leftBehind), answers, large));
                 });
+    }
+
+    /** Asks as {@code flotilla events} does, so a caller that is no administrator learns no key. */
+    private static CompletableFuture<Report> withBusyKeys(ShardCalls calls, long group, Report report) {
+        if (report.warnings().stream().noneMatch(BusyKeys::isWarning)) {
+            return CompletableFuture.completedFuture(report);
+        }
+        return calls.query(group, new BacklogQuery(new byte[0], 1, "", true).encode())
+                .thenApply(page -> ItemPage.decode(page).items().stream()
+                        .filter(BusyKeys::isItem)
+                        .map(item -> "it is busy with key " + RowKeys.describe(item.key()) + ": " + item.note())
+                        .toList())
+                .exceptionally(refused -> List.of())
+                .thenApply(named -> new Report(
+                        report.state(),
+                        report.bytes(),
+                        report.obstacle(),
+                        report.hidden(),
+                        report.usesMessages(),
+                        report.warnings().stream()
+                                .flatMap(line ->
+                                        BusyKeys.isWarning(line) && !named.isEmpty() ? named.stream() : Stream.of(line))
+                                .toList()));
     }
 
     private static List<Long> largeHashes(Collection<Answer> answers) {

@@ -135,7 +135,7 @@ public record Deadlines(PartitionMachine application, CallWatch watch, Consumer<
                         "timer " + RowKeys.describe(HiddenKeys.name(row)) + " of key " + RowKeys.describe(key), e);
             }
         }
-        watch.end("timer", key, startMs);
+        watch.end(CallWatch.Kind.TIMER, partition, startMs);
         if (partition.mustWait()) {
             scope.hidden.rollbackToSavepoint();
         }

@@ -100,6 +100,7 @@ public record Inspection(
     public ItemPage backlog(BacklogQuery query) {
         List<ShardItem> items = new ArrayList<>();
         if (query.withDelays()) {
+            items.addAll(calls.busyKeys());
             items.addAll(calls.recent());
             items.addAll(overdueTimers(SHOWN_TIMERS));
         }
@@ -143,7 +144,7 @@ public record Inspection(
                 messageMs[0]);
     }
 
-    /** Describes overdue timers, old events and messages, and the last slow call, without application data. */
+    /** Describes overdue timers, old events and messages, slow calls and busy keys, without application data. */
     public List<String> warnings() {
         Oldest oldest = oldest();
         List<String> lines = new ArrayList<>();
@@ -161,6 +162,7 @@ public record Inspection(
                 .filter(slow -> Objects.requireNonNull(slow.ageMs()) < OLD_MS)
                 .ifPresent(slow -> lines.add(slow.note()));
         lines.replaceAll(line -> line + "; flotilla events names its key");
+        calls.busyWarning().ifPresent(lines::add);
         lines.addAll(HiddenTotals.read(store).postponed.warnings(store));
         return lines;
     }

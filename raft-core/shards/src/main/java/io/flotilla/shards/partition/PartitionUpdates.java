@@ -100,6 +100,7 @@ public record PartitionUpdates(PartitionMachine application, CallWatch watch) {
         PartitionChanges partition = new PartitionChanges(application, scope, RowKeys.hashOf(row), key, null);
         scope.hidden.setSavepoint();
         boolean handled = false;
+        long startMs = watch.nowMs();
         try {
             handled = application.onUndeliverable(
                     new ReturnedMessage(
@@ -117,6 +118,7 @@ public record PartitionUpdates(PartitionMachine application, CallWatch watch) {
                 throw new CommandFailedException("a returned message of key " + RowKeys.describe(key), e);
             }
         }
+        watch.end(CallWatch.Kind.MESSAGE, partition, startMs);
         if (!handled || partition.mustWait()) {
             scope.hidden.rollbackToSavepoint();
         }
@@ -165,9 +167,7 @@ public record PartitionUpdates(PartitionMachine application, CallWatch watch) {
         long startMs = watch.nowMs();
         try {
             Result result = updateOrReject(scope, partition, payload, original);
-            if (watch.isSlow(startMs)) {
-                watch.end(partition.sender() == null ? "command" : "message", partition.key(), startMs);
-            }
+            watch.end(partition.sender() == null ? CallWatch.Kind.COMMAND : CallWatch.Kind.MESSAGE, partition, startMs);
             if (!partition.mustWait()) {
                 return result.data() == null ? result : new Result(result.value(), Envelope.answer(result.data()));
             }
