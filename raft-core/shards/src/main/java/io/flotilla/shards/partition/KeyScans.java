@@ -1,9 +1,7 @@
 package io.flotilla.shards.partition;
 
-import io.flotilla.FlotillaException;
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.shards.MatchPage;
-import io.flotilla.shards.PartitionMachine;
 import io.flotilla.shards.format.Failures;
 import io.flotilla.shards.format.FindQuery;
 import io.flotilla.shards.format.Opcode;
@@ -25,9 +23,6 @@ public final class KeyScans {
     private static final int PAGE_BYTES = 512 << 10;
 
     private static final int MAX_FAILURES = 100;
-
-    /** The overhead of a page with one match, beyond the key and the answer. */
-    private static final int FRAMING_BYTES = 20;
 
     private KeyScans() {}
 
@@ -58,7 +53,7 @@ public final class KeyScans {
             ReadView store,
             ShardState state,
             FindQuery query,
-            PartitionMachine application,
+            PageLookups lookups,
             Predicate<byte[]> readable,
             int maxBytes) {
         long endHash = state.owned.endOf(query.from());
@@ -75,13 +70,14 @@ public final class KeyScans {
                     || (hash != lastHash
                             && (results >= query.limit()
                                     || visited >= ShardLimits.MAX_PAGE_KEYS
-                                    || failures.size() >= MAX_FAILURES))) {
+                                    || failures.size() >= MAX_FAILURES
+                                    || (visited > 0 && lookups.isTimeUp())))) {
                 return end(out, hash, failures);
             }
             byte[] key = RowKeys.routingKeyOf(prefix);
             boolean mayRead = readable.test(key.clone());
             try {
-                byte[] answer = mayRead ? lookUp(application, query, new PartitionView(store, prefix), maxBytes) : null;
+                byte[] answer = mayRead ? lookups.lookUp(query, new PartitionView(store, prefix), maxBytes) : null;
                 if (answer != null) {
                     if (hash != lastHash
                             && results > 0
@@ -104,18 +100,6 @@ public final class KeyScans {
             lastHash = hash;
             next = after(prefix);
         }
-    }
-
-    /** Throws if the answer and its key do not fit into {@code maxBytes}. */
-    static byte @Nullable [] lookUp(
-            PartitionMachine application, FindQuery query, PartitionView partition, int maxBytes) throws Exception {
-        byte[] answer = application.lookup(query.query().clone(), partition);
-        if (answer != null && (long) answer.length + partition.key().length + FRAMING_BYTES > maxBytes) {
-            throw new FlotillaException.PayloadTooBig("the answer has " + answer.length
-                    + " bytes, but maxMessageBytes leaves room for "
-                    + (maxBytes - partition.key().length - FRAMING_BYTES) + "; ask for less, or raise that setting");
-        }
-        return answer;
     }
 
     private static byte[] end(Wire.Writer out, long next, List<MatchPage.Failure> failures) {

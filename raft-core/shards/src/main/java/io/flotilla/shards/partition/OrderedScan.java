@@ -3,7 +3,6 @@ package io.flotilla.shards.partition;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.rocksdb.ReadView;
-import io.flotilla.shards.PartitionMachine;
 import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.Failures;
 import io.flotilla.shards.format.Ranges;
@@ -36,7 +35,7 @@ public final class OrderedScan {
     private final ReadView store;
     private final SearchQuery query;
     private final Ranges served;
-    private final PartitionMachine application;
+    private final PageLookups page;
     private final Predicate<byte[]> readable;
 
     /** The byte budget for all results of one answer. */
@@ -53,13 +52,13 @@ public final class OrderedScan {
             ReadView store,
             ShardState state,
             SearchQuery query,
-            PartitionMachine application,
+            PageLookups page,
             Predicate<byte[]> readable,
             int maxBytes) {
         this.store = store;
         this.query = query;
         this.served = state.owned.merge(query.hashes(), (owned, wanted) -> wanted == Ranges.IN ? owned : Ranges.NONE);
-        this.application = application;
+        this.page = page;
         this.readable = readable;
         this.maxBytes =
                 maxBytes - new SearchAnswer(served, List.of(), NOTHING).encode().length - 2 * SortPositions.MAX_BYTES;
@@ -74,10 +73,10 @@ public final class OrderedScan {
             ReadView store,
             ShardState state,
             SearchQuery query,
-            PartitionMachine application,
+            PageLookups page,
             Predicate<byte[]> readable,
             int maxBytes) {
-        OrderedScan scan = new OrderedScan(store, state, query, application, readable, maxBytes);
+        OrderedScan scan = new OrderedScan(store, state, query, page, readable, maxBytes);
         scan.scan(query.descending());
         scan.scan(!query.descending());
         if (scan.stopped && scan.reached.length == 0) {
@@ -118,9 +117,12 @@ public final class OrderedScan {
                 : RowKeys.start(Ranges.END);
     }
 
-    /** Returns false, and leaves the entry to the next scan, if the answer is full. */
+    /** Returns false, and leaves the entry to the next scan, if the answer is full or its time is up. */
     private boolean visit(byte[] position) {
         if (hits.size() >= query.find().limit() || lookups >= ShardLimits.MAX_PAGE_KEYS || ++entries > MAX_ENTRIES) {
+            return false;
+        }
+        if (reached.length > 0 && page.isTimeUp()) { // without a position, the next scan would start here again
             return false;
         }
         byte[] prefix = SortPositions.prefixOf(position);
@@ -142,7 +144,7 @@ public final class OrderedScan {
     private SearchAnswer.@Nullable Hit lookUp(byte[] position, byte[] prefix) {
         lookups++;
         try {
-            byte[] answer = KeyScans.lookUp(application, query.find(), new PartitionView(store, prefix), maxBytes);
+            byte[] answer = page.lookUp(query.find(), new PartitionView(store, prefix), maxBytes);
             return answer == null ? null : new SearchAnswer.Hit(position, false, answer);
         } catch (DamagedStateException e) {
             throw e;
