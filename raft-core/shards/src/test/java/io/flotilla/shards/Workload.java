@@ -9,8 +9,10 @@ import io.flotilla.Outcome;
 import io.flotilla.history.EventType;
 import io.flotilla.history.Function;
 import io.flotilla.shards.client.BulkLoad;
+import io.flotilla.shards.client.LoadShare;
 import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.Failures;
+import io.flotilla.shards.format.Ranges;
 import io.flotilla.statemachine.Result;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -246,7 +248,8 @@ final class Workload {
                 window,
                 TIMEOUT,
                 time,
-                (each, left) -> {
+                new LoadShare(() -> Ranges.EMPTY, Long.MAX_VALUE),
+                each -> new BulkLoad.Request<>(0, 0, left -> {
                     if (!inFlight.add(each.key())
                             || inFlight.size() > window
                             || lastOfKey.merge(each.key(), each.command(), Math::max) > each.command()) {
@@ -261,20 +264,21 @@ final class Workload {
                     return shards.propose(
                                     Lists.bytes(each.key()), Objects.requireNonNull(items.get(each.command())), left)
                             .whenComplete((any, failure) -> inFlight.remove(each.key()));
-                },
+                }),
                 (each, result) ->
                         Objects.requireNonNull(ends.get(each.command())).complete(result));
         drive(load, report -> {
             loads++;
             endFailedAppends(report, ends);
-            if (report.applied() + report.failures().size() != commands.size()
+            if ((report.applied() + report.failures().size() == commands.size()) != report.complete()
+                    || (!report.complete() && !hasOutage(report))
                     || !ends.values().stream().allMatch(CompletableFuture::isDone)) {
                 violations.add(ONE_LOAD + ", but ends with " + report);
             }
         });
     }
 
-    /** A load may leave a command unsent only after a failure of the same key, and must report it as not applied. */
+    /** A load may leave a command unsent only after a failure of its key or an outage, and as not applied. */
     private void endFailedAppends(LoadReport<Integer> report, Map<Integer, CompletableFuture<Result>> sent) {
         Set<String> failedKeys = new HashSet<>();
         for (LoadReport.Failure<Integer> failure : report.failures()) {
@@ -282,11 +286,19 @@ final class Workload {
             if (end != null) {
                 failedKeys.add(failure.command().key());
                 end.completeExceptionally(failure.cause());
-            } else if (!failedKeys.contains(failure.command().key())
+            } else if (!(failedKeys.contains(failure.command().key()) || hasOutage(report))
                     || failure.cause().outcome() != Outcome.NOT_APPLIED) {
                 violations.add(ONE_LOAD + ", but has not sent " + failure);
             }
         }
+    }
+
+    /** Whether a command that was sent has found its group unavailable. */
+    private static boolean hasOutage(LoadReport<Integer> report) {
+        return report.failures().stream()
+                .map(LoadReport.Failure::cause)
+                .anyMatch(cause -> !String.valueOf(cause.getMessage()).startsWith("it was not sent")
+                        && (Failures.isUnanswered(cause) || cause instanceof FlotillaException.Busy));
     }
 
     private void drive(BulkLoad<Integer, Result> load, Consumer<LoadReport<Integer>> onEnd) {

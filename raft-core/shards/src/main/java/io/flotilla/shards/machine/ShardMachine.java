@@ -33,6 +33,7 @@ import io.flotilla.shards.partition.KeyScans;
 import io.flotilla.shards.partition.MeasuredWrites;
 import io.flotilla.shards.partition.OrderedScan;
 import io.flotilla.shards.partition.Outbox;
+import io.flotilla.shards.partition.PageLookups;
 import io.flotilla.shards.partition.PartitionUpdates;
 import io.flotilla.shards.partition.PartitionView;
 import io.flotilla.shards.partition.Renewal;
@@ -481,7 +482,8 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
         byte[] key = Envelope.readHeader(Opcode.USER, in).key();
         long hash = RowKeys.hash(key);
         return serves(store, hash)
-                ? Envelope.answer(application.lookup(in.rest(), new PartitionView(store, RowKeys.prefix(hash, key))))
+                ? Envelope.answer(
+                        calls.lookUp(application, in.rest(), new PartitionView(store, RowKeys.prefix(hash, key))))
                 : Envelope.refusal();
     }
 
@@ -498,7 +500,7 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
                         store,
                         shared(store),
                         query,
-                        application,
+                        new PageLookups(application, calls),
                         context.readableKeys.apply(query),
                         context.maxAnswerBytes.getAsInt()))
                 : Envelope.refusal();
@@ -510,7 +512,7 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
                         store,
                         shared(store),
                         query,
-                        application,
+                        new PageLookups(application, calls),
                         context.readableKeys.apply(query.find()),
                         context.maxAnswerBytes.getAsInt())
                 : Envelope.refusal();
