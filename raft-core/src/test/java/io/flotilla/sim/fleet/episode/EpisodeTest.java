@@ -89,6 +89,11 @@ class EpisodeTest {
     }
 
     @Test
+    void slowQueriesAreRepeatedOnlyAfterFaults() {
+        forEachSeed(SlowLookups::run);
+    }
+
+    @Test
     void directoriesStayWhole() {
         forEachSeed(DirectoryFaults::run);
     }
