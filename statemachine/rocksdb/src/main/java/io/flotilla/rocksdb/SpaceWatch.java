@@ -16,6 +16,7 @@ import java.util.function.Supplier;
  */
 final class SpaceWatch implements AutoCloseable {
     private static final long MEASURE_MS = 100;
+    private static final int MEASUREMENTS_PER_LIMIT = 50;
     private static final long FILTER_MS = 500;
     private static final long RELIEVE_MS = 1_000;
     private static final long RECLAIM_MS = 5_000;
@@ -34,6 +35,10 @@ final class SpaceWatch implements AutoCloseable {
     /** Has at most one task for each database. */
     private final ExecutorService aborts = Executors.newCachedThreadPool(daemons("rocksdb-abort"));
 
+    // Owned by the watcher.
+    private long measurements;
+    private long limitedRoomBytes;
+
     SpaceWatch(Supplier<List<Database>> databases, Supplier<Disk> disk) {
         this.databases = databases;
         this.disk = disk;
@@ -49,9 +54,17 @@ final class SpaceWatch implements AutoCloseable {
 
     private void measure() {
         Disk now = disk.get();
+        long roomBytes = now.roomBytes();
+        // With thousands of databases, setting all limits takes milliseconds.
+        boolean outdated = ++measurements % MEASUREMENTS_PER_LIMIT == 0
+                || now.isLow()
+                || Math.abs(roomBytes - limitedRoomBytes) > roomBytes / 16;
+        limitedRoomBytes = outdated ? roomBytes : limitedRoomBytes;
         forEach(database -> {
             database.endStall();
-            database.limitCompactions(now);
+            if (outdated) {
+                database.limitCompactions(now);
+            }
             if (now.isBelowFloor()) {
                 database.abortCompactions(aborts);
             }

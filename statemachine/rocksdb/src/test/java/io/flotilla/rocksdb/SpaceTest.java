@@ -101,6 +101,7 @@ class SpaceTest extends Replicas {
         RocksDbStores stores = stores(options -> {});
         Replica replica = open(stores, "a");
         replica.fill(0, 1_000, 1);
+        replica.adapter.sync();
         replica.update(store -> LongStream.range(0, 1_000)
                 .filter(number -> number % 10 != 0)
                 .forEach(number -> store.delete(key(number))));

@@ -45,6 +45,7 @@ public final class BusyBench {
     private final List<Process> hosts = new ArrayList<>();
     private List<Integer> ports = List.of();
     private long peakResidentKb;
+    private int polls;
 
     private BusyBench() {}
 
@@ -126,7 +127,15 @@ public final class BusyBench {
 
     private void load(int loadSeconds) throws IOException, InterruptedException {
         for (long startNs = System.nanoTime(); secondsSince(startNs) < loadSeconds; ) {
-            ask(hosts, BusyHost.LOAD);
+            List<Report> reports = ask(hosts, BusyHost.LOAD);
+            if (++polls % 10 == 0) {
+                System.err.printf(
+                        "%.0f s: %s writes, %s failures, at most %s MB resident%n",
+                        secondsSince(startNs),
+                        sum(reports, Report::writes),
+                        sum(reports, Report::failures),
+                        peakResidentKb / 1024);
+            }
             Thread.sleep(1_000);
         }
     }
@@ -168,6 +177,10 @@ public final class BusyBench {
 
     private Report receive(Process host) throws IOException {
         String answer = host.inputReader(StandardCharsets.UTF_8).readLine();
+        while (answer != null && !answer.startsWith("{")) {
+            System.err.println(answer); // a JVM prints its warnings to the standard output
+            answer = host.inputReader(StandardCharsets.UTF_8).readLine();
+        }
         if (answer == null) {
             throw new IOException("a host has ended");
         }
