@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.agrona.DirectBuffer;
@@ -162,7 +163,9 @@ public final class InMemoryShards {
             Outbox.Query query = new Outbox.Query(
                     Ranges.EMPTY.with(0, Ranges.END, GROUP),
                     Map.of(GROUP, receiver),
-                    group -> Outbox.Cursor.start(Outbox.MAX_PAGE_MESSAGES),
+                    group -> Outbox.Cursor.START.withLimit(Outbox.MAX_PAGE_MESSAGES),
+                    Set.of(),
+                    null,
                     application);
             Outbox.Page page = Outbox.read(store, store.state(), query).pages().get(GROUP);
             if (page == null || page.items().isEmpty()) {

@@ -177,6 +177,7 @@ class MessageFaultsTest extends ScriptedCluster {
                 new Step.Upgrade(0, 1, 1).encode(),
                 new Step.RaiseFormat(4).encode(),
                 new Step.MarkSize(1, true).encode(),
+                new Step.ForgetReleases(1).encode(),
                 Opcode.RENEW.toBytes(),
                 Opcode.FIRE.writer().number(1).toBytes())) {
             assertThatThrownBy(() -> cluster.await(ops.propose(FIRST, command, TIMEOUT)))

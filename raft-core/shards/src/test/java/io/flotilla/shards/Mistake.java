@@ -18,9 +18,9 @@ import io.flotilla.shards.machine.Step;
 import io.flotilla.shards.partition.HiddenKeys;
 import io.flotilla.shards.partition.HiddenRows;
 import io.flotilla.shards.partition.HiddenTotals;
-import io.flotilla.shards.partition.Inbox;
 import io.flotilla.shards.partition.Outbox;
 import io.flotilla.shards.partition.PartitionView;
+import io.flotilla.shards.partition.ReleaseLog;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
 import java.lang.reflect.Proxy;
@@ -98,6 +98,12 @@ enum Mistake {
     /** A receiver does not log the ids that it deletes, so it takes a late attempt. */
     RELEASE_IS_NOT_FENCED(Bank.ONCE, 4),
 
+    /** A receiver deletes old rows of that log, and still takes the attempts that need them. */
+    FORGETTING_KEEPS_THE_START(Bank.ONCE, 4),
+
+    /** A relay only rotates over the pairs of keys. */
+    KEYS_TAKE_NO_TURNS(NeighboursEpisode.BOUNDED, 4),
+
     /** A target sends the messages that it takes in reverse. */
     TAKE_REVERSES_MESSAGES(Bank.IN_ORDER, 4),
 
@@ -163,6 +169,7 @@ enum Mistake {
         int kind = command.copyBytes()[0];
         List<ShardState.Hold> holds = ShardState.decode(store.get(RowKeys.state())).holds;
         ShardState.Clock before = ShardState.decode(store.get(RowKeys.state())).clock;
+        byte[] start = store.get(HiddenKeys.releasesStart());
         boolean ignoresHold = this == HOLD_IS_IGNORED && kind == Opcode.SETTLE.code();
         if (ignoresHold) {
             change(store, state -> state.holds = List.of());
@@ -182,7 +189,11 @@ enum Mistake {
         } else if (this == ENABLE_ALSO_UPGRADES && kind == Opcode.ENABLE.code()) {
             change(store, state -> new Step.Upgrade(state.move, 1, 1).apply(state, command, store, hidden));
         } else if (this == RELEASE_IS_NOT_FENCED && kind == Opcode.DELIVER.code()) {
-            store.delete(HiddenKeys.releaseSlot((int) (HiddenTotals.read(store).fence % Inbox.SLOTS)));
+            long fence = HiddenTotals.read(store).fence;
+            store.delete(HiddenKeys.releaseSlot((int) (fence % ReleaseLog.SLOTS)));
+            store.delete(HiddenKeys.releases(fence));
+        } else if (this == FORGETTING_KEEPS_THE_START && kind == Opcode.FORGET_RELEASES.code() && start != null) {
+            store.put(HiddenKeys.releasesStart(), start);
         } else if (kind == Opcode.DELIVER.code() && (this == RECEIVER_FORGETS_IDS || this == RECEIPT_FORGETS_REFUSAL)) {
             ShardState state = ShardState.decode(store.get(RowKeys.state()));
             for (ReadView.Entry row : store.scan(RowKeys.start(0), RowKeys.start(Ranges.END), Integer.MAX_VALUE)) {
@@ -213,6 +224,18 @@ enum Mistake {
                 && query instanceof Outbox.Query outbox
                 && ShardState.decode(store.get(RowKeys.state())).isHeld()) {
             return Outbox.read(store, ShardState.decode(store.get(RowKeys.state())), outbox);
+        }
+        if (this == KEYS_TAKE_NO_TURNS && query instanceof Outbox.Query outbox && right != null) {
+            return Outbox.read(
+                    store,
+                    ShardState.decode(store.get(RowKeys.state())),
+                    new Outbox.Query(
+                            outbox.routes(),
+                            outbox.receivers(),
+                            outbox.cursors(),
+                            outbox.claimed(),
+                            null,
+                            outbox.checker()));
         }
         if (this == NONE || !Shards.isShard(group) || !(right instanceof byte[] answer)) {
             return right;

@@ -61,6 +61,7 @@ class ShardCampaignTest {
                             "warning after a repair")
                     .containsKeys("rejected message", "refunding rejection", "rejection below format 4", "large key")
                     .containsKeys("refused key", "step " + Opcode.FIRE.code())
+                    .containsKeys("busy neighbours", "step " + Opcode.FORGET_RELEASES.code())
                     .containsKeys("undeliverable event", "failed handler", "skipped event", "late skip")
                     .containsKeys("failure in a search", "clear", "date", "step " + Opcode.SET_CLOCK.code())
                     .doesNotContainValue(0);

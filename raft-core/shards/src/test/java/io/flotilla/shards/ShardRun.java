@@ -170,6 +170,10 @@ final class ShardRun {
             cluster.close();
         }
         checkHotKey();
+        if (inMemory) {
+            new NeighboursEpisode(seed, mistake).play();
+            count("busy neighbours");
+        }
         return this;
     }
 

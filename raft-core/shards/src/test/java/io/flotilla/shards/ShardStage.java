@@ -271,7 +271,7 @@ final class ShardStage {
                     }
                     return update.call();
                 }),
-                afterLookup,
+                (g, query, store, right) -> afterLookup.answer(g, query, store, right),
                 onHotKey);
     }
 

@@ -1,5 +1,6 @@
 package io.flotilla.shards.format;
 
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -42,18 +43,34 @@ public record Delivery(long group, int repairs, long fence, List<Item> items) {
     /**
      * @param receiver the state of the group after the attempt
      * @param tookMs how long the answering replica has needed. It differs between replicas, so it is never stored
+     * @param busyMs the sum of those times since that replica has started; {@link #UNKNOWN} below format 4
      */
-    public record Answer(Receiver receiver, List<Verdict> verdicts, long tookMs) {
+    public record Answer(Receiver receiver, List<Verdict> verdicts, long tookMs, long busyMs) {
+        public static final long UNKNOWN = -1;
+
+        /** Precedes {@code busyMs}. Release 0.9 reads both as a verdict after the last item, and ignores it. */
+        private static final int BUSY = 2;
+
+        public Answer withBusyMs(long ms) {
+            return new Answer(receiver, verdicts, tookMs, ms);
+        }
+
         public static Answer decode(byte[] bytes) {
             Wire.Reader in = new Wire.Reader(bytes);
             in.unsignedByte();
             Receiver receiver = Receiver.read(in);
             long tookMs = in.number();
             List<Verdict> verdicts = new ArrayList<>();
+            long busyMs = UNKNOWN;
             while (in.hasMore()) {
-                verdicts.add(in.flag() ? new Verdict(true, in.text()) : Verdict.WAIT);
+                int mark = in.unsignedByte();
+                if (mark == BUSY) {
+                    busyMs = new Wire.Reader(in.bytes()).number();
+                } else {
+                    verdicts.add(mark == 0 ? Verdict.WAIT : new Verdict(true, in.text()));
+                }
             }
-            return new Answer(receiver, verdicts, tookMs);
+            return new Answer(receiver, verdicts, tookMs, busyMs);
         }
 
         public byte[] encode() {
@@ -64,8 +81,46 @@ public record Delivery(long group, int repairs, long fence, List<Item> items) {
                     out.text(verdict.refusal);
                 }
             }
+            if (busyMs != UNKNOWN) {
+                out.unsignedByte(BUSY)
+                        .bytes(ByteBuffer.allocate(Long.BYTES).putLong(busyMs).array());
+            }
             return out.toBytes();
         }
+    }
+
+    /**
+     * Joins attempts with the same group and repair count. The result has the lowest fence, and all messages before all
+     * releases; {@code Inbox} explains why safety needs both.
+     */
+    public static Delivery join(List<Delivery> parts) {
+        List<Item> messages = new ArrayList<>();
+        List<Item> releases = new ArrayList<>();
+        long fence = Long.MAX_VALUE;
+        for (Delivery part : parts) {
+            fence = Math.min(fence, part.fence);
+            part.items.forEach(item -> (item.kind == Kind.RELEASE ? releases : messages).add(item));
+        }
+        messages.addAll(releases);
+        return new Delivery(parts.get(0).group, parts.get(0).repairs, fence, messages);
+    }
+
+    /** Given the verdicts on the result of {@link #join}, returns those on each part. */
+    public static List<List<Verdict>> split(List<Delivery> parts, List<Verdict> joined) {
+        int message = 0;
+        int release = (int) parts.stream()
+                .flatMap(part -> part.items.stream())
+                .filter(item -> item.kind != Kind.RELEASE)
+                .count();
+        List<List<Verdict>> all = new ArrayList<>();
+        for (Delivery part : parts) {
+            List<Verdict> own = new ArrayList<>();
+            for (Item item : part.items) {
+                own.add(joined.get(item.kind == Kind.RELEASE ? release++ : message++));
+            }
+            all.add(own);
+        }
+        return all;
     }
 
     /** Decodes the bytes after {@link Opcode#DELIVER}. */

@@ -18,8 +18,8 @@ package io.flotilla.shards.format;
  * members.
  *
  * <p><b>Format 4</b> is turned on in the same way, by a further bit and {@code Step.RaiseFormat}. A rejected message
- * then returns to its sender, and a call that needs heap in proportion to its key is refused. Until then, entries do
- * what they did in release 0.9, so no command waits for it.
+ * then returns to its sender, a receiver keeps its log of releases by age, and a call that needs heap in proportion to
+ * its key is refused. Until then, entries do what they did in release 0.9, so no command waits for it.
  *
  * @param version the application version that an enabled group requires; 0 for a new service, and {@link #NONE} if the
  *     service enables nothing by itself

@@ -79,6 +79,7 @@ public enum Opcode {
     SET_CLOCK(37, COMMAND, SERVERS, 3, MOST, RUNS),
     RAISE_FORMAT(39, COMMAND, SERVERS, 3, MOST, RUNS),
     MARK_SIZE(40, COMMAND, SERVERS, 4, MOST, RUNS),
+    FORGET_RELEASES(41, COMMAND, SERVERS, 4, MOST, RUNS),
 
     /** Deletes an event or a message: its arrival, and its id as text. */
     SKIP(29, COMMAND, admin("skip"), 3, MOST, REFUSED),

@@ -21,6 +21,10 @@ public record Settlement(byte[] row, Origin id, boolean released, String refusal
         return all;
     }
 
+    public int estimateBytes() {
+        return row.length + Origin.BYTES + 1 + 2 * Integer.BYTES + refusal.length();
+    }
+
     public static byte[] encode(List<Settlement> all) {
         Wire.Writer out = Opcode.SETTLE.writer();
         all.forEach(each ->

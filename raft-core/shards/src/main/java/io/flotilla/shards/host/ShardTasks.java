@@ -81,6 +81,11 @@ public record ShardTasks(
     }
 
     @Override
+    public void onFence(long fence) {
+        messages.onFence(fence);
+    }
+
+    @Override
     public void onKeysLeft(Ranges hashes, long index) {
         events.onKeysLeft(hashes, index);
     }

@@ -29,6 +29,9 @@ public interface LeaderWork extends MeasuredWrites.Listener {
     /** The entry that is being applied has stored messages, or lets the group deliver them again. */
     default void onMessages() {}
 
+    /** A delivery in format 4 has left the group with this fence. */
+    default void onFence(long fence) {}
+
     /** The entry with this index has ended the group's service of these hashes. */
     default void onKeysLeft(Ranges hashes, long index) {}
 

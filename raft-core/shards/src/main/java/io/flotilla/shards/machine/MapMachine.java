@@ -87,7 +87,8 @@ public record MapMachine(LeaderTask task, IntSupplier repairs) implements RocksD
                         HOLD,
                         SET_CLOCK,
                         RAISE_FORMAT,
-                        MARK_SIZE -> throw Opcode.unknown(kind);
+                        MARK_SIZE,
+                        FORGET_RELEASES -> throw Opcode.unknown(kind);
             };
         } catch (Wire.Malformed e) {
             return Result.of(Envelope.error(String.valueOf(e.getMessage())));

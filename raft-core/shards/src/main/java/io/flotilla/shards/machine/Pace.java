@@ -2,7 +2,9 @@ package io.flotilla.shards.machine;
 
 /** How many timers or messages the next entry may run, so that commands wait only briefly behind it. Thread safe. */
 public final class Pace {
-    private static final long TARGET_MS = 100;
+    /** How long one entry should take. */
+    public static final long TARGET_MS = 100;
+
     private static final int GROWTH = 4;
 
     private final int first;
@@ -21,10 +23,18 @@ public final class Pace {
 
     /** Records that an entry took {@code tookMs} to run {@code calls} timers or messages. */
     public synchronized void measure(int calls, long tookMs) {
+        measure(calls, tookMs, TARGET_MS, calls >= limit);
+    }
+
+    /**
+     * As {@link #measure(int, long)}, for entries that should take {@code targetMs}.
+     *
+     * @param limited whether the limit has held back further calls; only then does it grow
+     */
+    public synchronized void measure(int calls, long tookMs, long targetMs, boolean limited) {
         if (calls > 0) {
-            long fitting = tookMs <= 1 ? most : calls * TARGET_MS / (tookMs - 1); // the clock has whole milliseconds
-            limit = (int)
-                    Math.max(1, Math.min(Math.min(most, fitting), calls >= limit ? (long) GROWTH * limit : limit));
+            long fitting = tookMs <= 1 ? most : calls * targetMs / (tookMs - 1); // the clock has whole milliseconds
+            limit = (int) Math.max(1, Math.min(Math.min(most, fitting), limited ? (long) GROWTH * limit : limit));
         }
     }
 

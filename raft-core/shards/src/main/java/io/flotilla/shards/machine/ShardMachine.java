@@ -110,6 +110,8 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
     private final Ages ages;
     private final Scope.Replica replica;
     private volatile Decoded decoded = new Decoded(null, new ShardState());
+    /** The time that this replica has spent on deliveries. Only updates use it. */
+    private long deliveryMs;
 
     public ShardMachine(PartitionMachine application, Context context) {
         this.application = application;
@@ -156,7 +158,8 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
                         ACKNOWLEDGE,
                         SET_CLOCK,
                         RAISE_FORMAT,
-                        MARK_SIZE -> apply(Step.decode(kind, in), command, store);
+                        MARK_SIZE,
+                        FORGET_RELEASES -> apply(Step.decode(kind, in), command, store);
                 case LIST,
                         STATE,
                         REPORT,
@@ -278,7 +281,8 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
                         HOLD,
                         SET_CLOCK,
                         RAISE_FORMAT,
-                        MARK_SIZE -> throw Opcode.unknown(kind);
+                        MARK_SIZE,
+                        FORGET_RELEASES -> throw Opcode.unknown(kind);
             };
         } catch (Wire.Malformed e) {
             return Envelope.error(String.valueOf(e.getMessage()));
@@ -423,9 +427,15 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
     private Result deliver(Delivery attempt, Command entry, MeasuredWrites store) {
         HiddenRows hidden = new HiddenRows(store, entry);
         Scope scope = scope(entry, store, hidden);
+        boolean format4 = shared(store).isFormat4();
         Delivery.Answer answer = Inbox.apply(updates, scope, attempt);
         storeRevisions(scope, store);
         finish(entry, hidden);
+        deliveryMs += answer.tookMs();
+        if (format4) {
+            context.work.onFence(answer.receiver().fence());
+            answer = answer.withBusyMs(deliveryMs);
+        }
         return new Result(0, Envelope.answer(answer.encode()));
     }
 

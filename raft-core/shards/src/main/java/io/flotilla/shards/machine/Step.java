@@ -9,6 +9,7 @@ import io.flotilla.shards.format.ShardState;
 import io.flotilla.shards.format.ShardState.Role;
 import io.flotilla.shards.format.Wire;
 import io.flotilla.shards.partition.HiddenRows;
+import io.flotilla.shards.partition.ReleaseLog;
 import io.flotilla.statemachine.Command;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -61,6 +62,7 @@ public sealed interface Step {
             case SET_CLOCK -> new SetClock(move, in.number(), in.number());
             case RAISE_FORMAT -> new RaiseFormat((int) Math.min(move, Integer.MAX_VALUE));
             case MARK_SIZE -> new MarkSize(in.position(), in.flag());
+            case FORGET_RELEASES -> new ForgetReleases(move);
             case USER,
                     LIST,
                     STATE,
@@ -511,6 +513,21 @@ public sealed interface Step {
         @Override
         public byte[] encode() {
             return start(Opcode.RAISE_FORMAT, format).toBytes();
+        }
+    }
+
+    /** Deletes the old part of the {@link ReleaseLog}. In place of a move, it has the last fence to delete. */
+    record ForgetReleases(long fence) implements Step {
+        @Override
+        public void apply(ShardState state, Command command, WriteView store, HiddenRows hidden) {
+            if (Opcode.FORGET_RELEASES.isEnabledIn(state)) {
+                new ReleaseLog(store, hidden, true).forget(fence, DELETE_LIMIT);
+            }
+        }
+
+        @Override
+        public byte[] encode() {
+            return start(Opcode.FORGET_RELEASES, fence).toBytes();
         }
     }
 

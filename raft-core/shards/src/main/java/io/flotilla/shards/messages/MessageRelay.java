@@ -4,16 +4,17 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.flotilla.shards.PartitionMachine;
 import io.flotilla.shards.ShardScheduler;
-import io.flotilla.shards.client.ShardCalls;
 import io.flotilla.shards.format.Delivery;
 import io.flotilla.shards.format.Failures;
 import io.flotilla.shards.format.Receiver;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.Settlement;
 import io.flotilla.shards.machine.LeaderTask;
-import io.flotilla.shards.machine.Pace;
 import io.flotilla.shards.partition.Outbox;
+import io.flotilla.shards.partition.Turns;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -23,22 +24,24 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Delivers a group's messages while the local replica leads. For each receiving group it repeats three steps: read a
- * page of the outbox, propose it to the receiver, and store the verdicts. It keeps only hints, so a former leader's
- * attempts may overlap its own. Thread safe.
+ * page of the outbox, pass it to the host's {@link DeliveryQueue}, and store the verdicts through its {@link
+ * SettlementQueue}. It keeps only hints, so a former leader's attempts may overlap its own. Thread safe.
  */
 public final class MessageRelay {
     /** Batches a busy group's messages, because each read needs a quorum. */
     private static final long GATHER_MS = 5;
-    /** Releases wait this long to piggyback on a message. */
-    private static final long RELEASE_AFTER_MS = 250;
+    /** Keys take {@link Turns} once a rotation over the pairs has lasted this long. */
+    private static final long BACKLOG_MS = 300;
+    /** The turns outlast a backlog by this long, because a new schedule must read all pending messages. */
+    private static final long KEEP_TURNS_MS = 5_000;
 
-    private static final int FIRST_LIMIT = 8;
     private static final long MIN_PAUSE_MS = 20;
     private static final long MAX_PAUSE_MS = 1_000;
     private static final long STALLED_MS = 10_000;
@@ -79,35 +82,60 @@ public final class MessageRelay {
         }
     }
 
-    /** The attempts to one group. One is in flight at a time, which keeps the order of each pair of keys. */
+    /** The pages for one group. One with messages is in flight at a time, which keeps the order of each pair of keys. */
     private static final class Channel extends Retried {
-        final Pace pace = new Pace(FIRST_LIMIT, Outbox.MAX_PAGE_MESSAGES);
-        Outbox.Cursor cursor = Outbox.Cursor.start(FIRST_LIMIT);
-        long releaseAtMs = Long.MIN_VALUE;
+        Outbox.Cursor cursor = Outbox.Cursor.START;
+        long rotationBeganMs;
+        /** Whether a read has skipped the group since its last page. */
+        boolean skipped;
     }
 
     private final long group;
     private final Context context;
     private final LeaderTask task;
+    private final SettlementQueue settlements;
+    private final ReleaseExpiry expiry;
+
+    /** The outbox entries of the releases in flight, and of the items whose verdicts are not stored yet. */
+    private final Set<ByteBuffer> claimed = ConcurrentHashMap.newKeySet();
 
     // By receiving group, and guarded by this. Both maps have only the groups with pending work.
     private final Map<Long, Channel> channels = new TreeMap<>();
     private final Map<Long, Retried> searches = new TreeMap<>();
 
+    // Guarded by this.
+    private Retried settling = new Retried();
+    private @Nullable Turns turns;
+    private long backlogSeenMs;
+
     public MessageRelay(long group, Context context) {
         this.group = group;
         this.context = context;
         this.task = new LeaderTask(context.scheduler, this::round);
+        this.settlements = new SettlementQueue(context.scheduler, command -> {
+            Receivers receivers = context.receivers.get();
+            return receivers.host().propose(group, command, receivers.timeout());
+        });
+        this.expiry = new ReleaseExpiry(group, context);
     }
 
     public void start() {
         task.start();
+        expiry.task().start();
     }
 
     public synchronized void stop() {
         task.stop();
         channels.clear();
         searches.clear();
+        settling = new Retried();
+        turns = null;
+        expiry.task().stop();
+    }
+
+    /** Call it after each delivery to this group in format 4, on every replica. */
+    public void onFence(long fence) {
+        expiry.onFence(fence);
     }
 
     public void wake() {
@@ -117,7 +145,8 @@ public final class MessageRelay {
     /** Why some messages have waited for a long time; empty if none has. It has no data of the application. */
     public synchronized String problem() {
         long sinceMs = context.scheduler.nowMs() - STALLED_MS;
-        return Stream.concat(searches.values().stream(), channels.values().stream())
+        return Stream.of(searches.values(), channels.values(), List.of(settling))
+                .<Retried>flatMap(Collection::stream)
                 .filter(each -> each.failingSinceMs <= sinceMs)
                 .map(each -> each.obstacle)
                 .findFirst()
@@ -130,7 +159,7 @@ public final class MessageRelay {
     public String errorOf(byte[] to) {
         long owner = context.receivers.get().routes().at(RowKeys.hash(to));
         synchronized (this) {
-            return Stream.of(searches.get(owner), channels.get(owner))
+            return Stream.of(searches.get(owner), channels.get(owner), settling)
                     .filter(each -> each != null && !each.obstacle.isEmpty())
                     .map(each -> each.obstacle)
                     .findFirst()
@@ -140,28 +169,37 @@ public final class MessageRelay {
 
     private CompletableFuture<Long> round() {
         Receivers receivers = context.receivers.get();
-        if (!receivers.tryReserve(Outbox.READ_BYTES)) {
-            return completedFuture(MIN_PAUSE_MS);
-        }
-        Map<Long, Receiver> noted = receivers.noted();
         Map<Long, Outbox.Cursor> cursors = new HashMap<>();
         Set<Long> occupied = new HashSet<>();
+        Turns schedule;
         synchronized (this) {
             long nowMs = context.scheduler.nowMs();
+            if (!settling.mayStart(nowMs) || settlements.isFull()) {
+                return completedFuture(settling.waitMs(nowMs));
+            }
             channels.forEach((to, channel) -> {
                 cursors.put(to, channel.cursor);
-                if (!channel.mayStart(nowMs)) {
+                channel.skipped = !channel.mayStart(nowMs);
+                if (channel.skipped) {
                     occupied.add(to);
                 }
             });
+            turns = nowMs - backlogSeenMs < KEEP_TURNS_MS ? turns : null;
+            schedule = turns;
         }
+        Map<Long, Receiver> noted = receivers.noted();
         Outbox.Query query = new Outbox.Query(
                 receivers.routes(),
                 noted,
                 to -> occupied.contains(to) || !receivers.hasCapacity(to)
                         ? null
-                        : cursors.getOrDefault(to, Outbox.Cursor.start(FIRST_LIMIT)),
+                        : cursors.getOrDefault(to, Outbox.Cursor.START).withLimit(receivers.pageLimit(to)),
+                claimed,
+                schedule,
                 context.checker);
+        if (!receivers.tryReserve(Outbox.READ_BYTES)) {
+            return completedFuture(MIN_PAUSE_MS);
+        }
         return completedFuture(query)
                 .thenCompose(any -> receivers.host().reads().linearizable(group, query, receivers.timeout()))
                 .thenApply(read -> {
@@ -179,6 +217,7 @@ public final class MessageRelay {
         synchronized (this) {
             long nowMs = context.scheduler.nowMs();
             if (read.complete()) {
+                settling = read.pages().isEmpty() && read.skipped().isEmpty() ? new Retried() : settling;
                 searches.entrySet()
                         .removeIf(each -> !read.needs().containsKey(each.getKey())
                                 && !read.skipped().contains(each.getKey()));
@@ -204,30 +243,26 @@ public final class MessageRelay {
             for (Map.Entry<Long, Outbox.Page> each : read.pages().entrySet()) {
                 long to = each.getKey();
                 Channel channel = channels.computeIfAbsent(to, any -> new Channel());
-                pauseMs = Math.min(pauseMs, plan(channel, each.getValue(), nowMs));
-                if (channel.running) {
-                    calls.add(() ->
-                            attempt(receivers, to, Objects.requireNonNull(noted.get(to)), channel, each.getValue()));
+                Outbox.Page page = each.getValue();
+                Receiver before = Objects.requireNonNull(noted.get(to));
+                channel.rotationBeganMs = channel.cursor.isStart() ? nowMs : channel.rotationBeganMs;
+                if (page.mayWait() && !channel.cursor.isStart()) {
+                    channel.cursor = page.nextCursor(); // the releases travel with the first pairs
+                    pauseMs = 0;
+                } else if (page.items().isEmpty()) { // all its pairs are parked or claimed
+                    channel.cursor = page.nextCursor();
+                    pauseMs = Math.min(pauseMs, page.isInBacklog() ? MIN_PAUSE_MS : NEVER);
+                } else if (page.mayWait()) {
+                    calls.add(() -> release(receivers, to, before, page));
+                } else {
+                    channel.running = true;
+                    channel.skipped = false;
+                    calls.add(() -> attempt(receivers, to, before, channel, page));
                 }
             }
         }
         calls.forEach(Runnable::run);
         return pauseMs == NEVER ? LeaderTask.IDLE : pauseMs;
-    }
-
-    /** Marks the channel as running if the page should be sent now. Returns the pause until its next page. */
-    private static long plan(Channel channel, Outbox.Page page, long nowMs) {
-        if (page.messages() == 0 && !page.isFull() && !channel.cursor.isStart()) {
-            channel.cursor = page.nextCursor(channel.cursor.limit()); // the releases travel with the first pairs
-            return 0;
-        } else if (page.items().isEmpty()) { // all its pairs are parked
-            channel.cursor = page.nextCursor(channel.cursor.limit());
-            return page.isFull() ? MIN_PAUSE_MS : NEVER;
-        } else if (page.messages() == 0 && !page.isFull() && nowMs < channel.releaseAtMs) {
-            return channel.releaseAtMs - nowMs;
-        }
-        channel.running = true;
-        return NEVER;
     }
 
     private void locate(Receivers receivers, Retried search, Outbox.Need need) {
@@ -239,48 +274,79 @@ public final class MessageRelay {
         });
     }
 
-    private void attempt(Receivers receivers, long to, Receiver noted, Channel channel, Outbox.Page page) {
-        byte[] command = new Delivery(to, noted.repairs(), noted.fence(), page.items()).encode();
-        long heldBytes = 2L * command.length;
-        receivers.count(to, heldBytes);
-        var unused = completedFuture(command)
-                .thenCompose(any -> receivers.host().propose(to, command, receivers.timeout()))
-                .thenApply(result -> Delivery.Answer.decode(ShardCalls.open(to, result.data())))
-                .whenComplete((answer, failure) -> {
-                    if (failure == null) {
-                        receivers.note(to, answer.receiver());
-                    } else {
-                        receivers.forget(to);
-                    }
-                    advance(channel, page, failure == null ? answer : null);
-                })
-                .thenCompose(answer -> settle(receivers, to, page.settle(answer.verdicts())))
+    /** Sends a page without messages. The channel stays free, because releases have no order. */
+    private void release(Receivers receivers, long to, Receiver noted, Outbox.Page page) {
+        List<ByteBuffer> entries = page.entries(any -> true);
+        claimed.addAll(entries);
+        var unused = receivers
+                .deliver(to, noted, page)
+                .thenCompose(verdicts -> settle(page, verdicts))
                 .whenComplete((done, failure) -> {
-                    receivers.count(to, -heldBytes);
-                    synchronized (this) {
-                        channel.end(failure == null ? null : Failures.describe(failure), context.scheduler.nowMs());
-                        channel.releaseAtMs = context.scheduler.nowMs() + RELEASE_AFTER_MS;
-                    }
+                    entries.forEach(claimed::remove);
                     task.wake();
                 });
     }
 
-    /** @param answer null if the attempt has failed */
-    private synchronized void advance(Channel channel, Outbox.Page page, Delivery.@Nullable Answer answer) {
-        if (answer == null) {
-            channel.pace.reset();
-            channel.cursor = page.nextCursor(channel.pace.limit());
-        } else {
-            channel.pace.measure(page.messages(), answer.tookMs());
-            channel.cursor = page.nextCursor(channel.pace.limit(), answer.verdicts());
-        }
+    private void attempt(Receivers receivers, long to, Receiver noted, Channel channel, Outbox.Page page) {
+        var unused = receivers.deliver(to, noted, page).whenComplete((verdicts, failure) -> {
+            if (failure != null) {
+                end(channel, page.nextCursor(), Failures.describe(failure), true);
+            } else if (verdicts.stream().noneMatch(Delivery.Verdict::taken)) {
+                end(channel, page.nextCursor(), "group " + to + " has changed since it was last asked", true);
+            } else {
+                onTaken(channel, page, verdicts);
+            }
+        });
     }
 
-    /** A group that is held or not reconciled refuses the settlement, and later sends the page again. */
-    private CompletableFuture<?> settle(Receivers receivers, long to, List<Settlement> taken) {
-        if (taken.isEmpty()) {
-            throw Failures.retryLater("group " + to + " has changed since it was last asked");
+    private void onTaken(Channel channel, Outbox.Page page, List<Delivery.Verdict> verdicts) {
+        List<ByteBuffer> taken = page.entries(i -> verdicts.get(i).taken());
+        claimed.addAll(taken);
+        Outbox.Cursor next = page.nextCursor(verdicts);
+        if (!page.isInBacklog()) {
+            end(channel, next, null, taken.size() < verdicts.size());
         }
-        return receivers.host().propose(group, Settlement.encode(taken), receivers.timeout());
+        var unused = settle(page, verdicts).whenComplete((done, failure) -> {
+            taken.forEach(claimed::remove);
+            if (page.isInBacklog()) {
+                end(channel, next, null, true);
+            } else {
+                task.wake(); // for the new release records
+            }
+        });
+    }
+
+    /**
+     * Frees a channel for its next page.
+     *
+     * @param obstacle null if the receiver has taken something
+     * @param hasMore whether the page is known to have left messages behind
+     */
+    private synchronized void end(Channel channel, Outbox.Cursor next, @Nullable String obstacle, boolean hasMore) {
+        long nowMs = context.scheduler.nowMs();
+        if (hasMore || channel.skipped || !channel.cursor.isStart()) {
+            task.wake();
+        }
+        if (obstacle == null && !channel.cursor.isStart() && nowMs - channel.rotationBeganMs >= BACKLOG_MS) {
+            backlogSeenMs = nowMs;
+            turns = turns == null ? new Turns() : turns;
+        }
+        channel.cursor = next;
+        channel.end(obstacle, nowMs);
+    }
+
+    /** A refusal does not wait, because the sender's application must learn of it. */
+    private CompletableFuture<?> settle(Outbox.Page page, List<Delivery.Verdict> verdicts) {
+        List<Settlement> taken = page.settle(verdicts);
+        if (taken.isEmpty()) {
+            return completedFuture(taken);
+        }
+        boolean urgent = page.isInBacklog()
+                || taken.stream().anyMatch(each -> !each.refusal().isEmpty());
+        return settlements.submit(taken, urgent).whenComplete((done, failure) -> {
+            synchronized (this) {
+                settling.end(failure == null ? null : Failures.describe(failure), context.scheduler.nowMs());
+            }
+        });
     }
 }

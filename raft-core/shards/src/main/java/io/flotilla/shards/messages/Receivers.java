@@ -3,9 +3,11 @@ package io.flotilla.shards.messages;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.flotilla.NodeHost;
+import io.flotilla.placement.PlacementConfig;
 import io.flotilla.shards.ShardScheduler;
 import io.flotilla.shards.client.Routes;
 import io.flotilla.shards.client.ShardCalls;
+import io.flotilla.shards.format.Delivery;
 import io.flotilla.shards.format.Failures;
 import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Ranges;
@@ -15,11 +17,12 @@ import io.flotilla.shards.format.Wire;
 import io.flotilla.shards.partition.Outbox;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** A host's cache of the receiving groups' states, and its budget of message bytes in flight. Thread safe. */
+/** A host's view of the receiving groups: their states, their queues, and its budget of bytes in flight. Thread safe. */
 public final class Receivers {
     /** Bounds the bytes in flight, however many groups the host leads. */
     private static final long MAX_BYTES = 16 << 20;
@@ -29,9 +32,11 @@ public final class Receivers {
     private static final int MAX_HOPS = 3;
 
     private final NodeHost host;
+    private final ShardScheduler scheduler;
     private final ShardCalls calls;
     private final Routes routes;
     private final Map<Long, Receiver> noted = new ConcurrentHashMap<>();
+    private final Map<Long, DeliveryQueue> queues = new ConcurrentHashMap<>();
 
     // Guarded by this.
     private final Map<Long, CompletableFuture<Receiver>> reads = new HashMap<>();
@@ -40,6 +45,7 @@ public final class Receivers {
 
     public Receivers(NodeHost host, ShardScheduler scheduler, Duration timeout) {
         this.host = host;
+        this.scheduler = scheduler;
         this.calls = new ShardCalls(host, timeout);
         this.routes = new Routes(host, scheduler);
     }
@@ -61,13 +67,16 @@ public final class Receivers {
         return Map.copyOf(noted);
     }
 
-    void note(long group, Receiver receiver) {
-        noted.put(group, receiver);
+    /** The most messages of the next page for a group. */
+    int pageLimit(long group) {
+        return queueOf(group).pageLimit();
     }
 
-    /** No further attempt goes to a group that has failed, until it has answered a read. */
-    void forget(long group) {
-        noted.remove(group);
+    /** See {@link DeliveryQueue#submit}. */
+    CompletableFuture<List<Delivery.Verdict>> deliver(long group, Receiver notedBefore, Outbox.Page page) {
+        long heldBytes = 2L * page.bytes();
+        count(group, heldBytes);
+        return queueOf(group).submit(notedBefore, page).whenComplete((verdicts, failure) -> count(group, -heldBytes));
     }
 
     /**
@@ -112,9 +121,34 @@ public final class Receivers {
     }
 
     /** @param change positive when an attempt begins, and negative when it ends */
-    synchronized void count(long group, long change) {
+    private synchronized void count(long group, long change) {
         bytes += change;
         bytesByGroup.merge(group, change, (sum, more) -> sum + more == 0 ? null : sum + more);
+    }
+
+    private DeliveryQueue queueOf(long group) {
+        return queues.computeIfAbsent(group, any -> new DeliveryQueue(group, scheduler, this::hosts, this::propose));
+    }
+
+    private int hosts() {
+        PlacementConfig config = host.placement().cached();
+        return config == null ? 1 : config.hosts().size();
+    }
+
+    /** No further page is read for a group that has failed, until it has answered a read. */
+    private CompletableFuture<Delivery.Answer> propose(Delivery attempt) {
+        long group = attempt.group();
+        return completedFuture(attempt.encode())
+                .thenCompose(command -> host.propose(group, command, timeout()))
+                .thenApply(result -> Delivery.Answer.decode(ShardCalls.open(group, result.data())))
+                .whenComplete((answer, failure) -> {
+                    if (failure == null) {
+                        noted.put(group, answer.receiver());
+                    } else {
+                        noted.remove(group);
+                        queues.remove(group);
+                    }
+                });
     }
 
     private CompletableFuture<Long> findOwner(long hash, long group, int hops) {
@@ -145,7 +179,7 @@ public final class Receivers {
                             in.unsignedByte();
                             Receiver receiver = Receiver.read(in)
                                     .withVersion(members.membership().features().applicationVersion());
-                            note(group, receiver);
+                            noted.put(group, receiver);
                             return receiver;
                         }));
     }

@@ -29,7 +29,9 @@ import org.jspecify.annotations.Nullable;
  * terms       0 3 termLength(1) term partition's prefix    for the terms without a sort key
  * outbox      0 4 receiver's hash(4) hidden row's key
  * messages    0 5 arrival(12)            value: hidden row's key; for pending and returned ones
- * releases    0 6 slot(1)                value: fingerprints(4 each); see {@link Inbox}
+ * releases    0 6 fence(8)               value: fingerprints(4 each); see {@link ReleaseLog}
+ *             0 6                        value: the log's start(8)
+ *             0 6 slot(1)                value: fingerprints(4 each); in place of both, in format 3
  * sorted      0 7 termLength(1) term partition's prefix    for the terms with a sort key
  * order       0 8 termLength(1) term position              for the same; see {@link SortPositions}
  * </pre>
@@ -227,9 +229,14 @@ public final class HiddenKeys {
 
     /** A key above all entries with the same sender and the same receiver's hash, and below those of the next pair. */
     static byte[] afterPair(byte[] entry) {
-        byte[] end = Arrays.copyOf(entry, entry.length - ARRIVAL_BYTES);
+        byte[] end = beforeArrival(entry);
         end[end.length - 1]++;
         return end;
+    }
+
+    /** The prefix that a message's row shares with those of its sender, or its outbox entry with those of its pair. */
+    static byte[] beforeArrival(byte[] key) {
+        return Arrays.copyOf(key, key.length - ARRIVAL_BYTES);
     }
 
     static byte[] messageEntry(byte[] arrival) {
@@ -264,6 +271,27 @@ public final class HiddenKeys {
 
     public static byte[] releaseSlot(int slot) {
         return new byte[] {TABLE, RELEASES, (byte) slot};
+    }
+
+    /** The row of the releases that have raised the fence to this number. */
+    public static byte[] releases(long fence) {
+        return ByteBuffer.allocate(TABLE_BYTES + Long.BYTES)
+                .put(TABLE)
+                .put(RELEASES)
+                .putLong(fence)
+                .array();
+    }
+
+    static long fenceOfReleases(byte[] key) {
+        return ByteBuffer.wrap(key).getLong(TABLE_BYTES);
+    }
+
+    public static byte[] releasesStart() {
+        return new byte[] {TABLE, RELEASES};
+    }
+
+    static byte[] releasesEnd() {
+        return new byte[] {TABLE, RELEASES + 1};
     }
 
     private static byte[] join(byte[] first, byte[] second) {

@@ -15,7 +15,6 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,35 +31,39 @@ import org.jspecify.annotations.Nullable;
  *       that still has the message has noted a fence from before the deletion, or a group from before the key came.
  *   <li>Each entry that deletes receipts raises the fence, and logs their fingerprints. A message waits if its
  *       fingerprint was logged after the fence of its attempt. A false match only costs another attempt.
- *   <li>The log has the last {@value #SLOTS} such entries. An attempt that has noted an earlier fence is refused. So is
- *       one from before this group became the target of a move or was reconciled, because the receipt may have been
- *       deleted in another group.
+ *   <li>The {@link ReleaseLog} loses a fingerprint only in an entry that raises its start past it. An attempt that has
+ *       noted a fence below the start is refused. So is one from before this group became the target of a move or was
+ *       reconciled, because the receipt may have been deleted in another group.
+ *   <li>A clock only chooses when the start rises. A start that rises early refuses more attempts, and the relay
+ *       repeats each with a new fence and a new read. So time decides progress, and never safety.
+ *   <li>An attempt that {@linkplain Delivery#join joins} several reads has the lowest of their fences, so rules 4 and 5
+ *       stop all that they would stop in its parts. Its messages precede its releases, so each finds the receipt that
+ *       the same entry deletes.
  * </ol>
  *
- * <p><b>Order.</b> An attempt starts at the oldest pending message of each pair of keys, and the receiver takes no
- * message of a pair after one that waits.
+ * <p><b>Order.</b> For each pair of keys, an attempt starts at the oldest pending message that the receiver is not known
+ * to have taken. The receiver takes no message of a pair after one that waits.
  */
 public final class Inbox {
-    /** The length of the log of releases. It is part of format 3, so it must not change. */
-    public static final int SLOTS = 256;
-
     private static final int MAX_REASON_CHARS = 300;
 
     private final PartitionUpdates updates;
     private final Scope scope;
     private final Delivery attempt;
+    private final ReleaseLog log;
     /** The group's fence before this entry. */
     private final long fence;
 
     private final Set<ByteBuffer> waitingPairs = new HashSet<>();
     private final ByteBuffer released;
-    /** The sorted fingerprints since the attempt's fence; null until a message needs them. */
-    private int @Nullable [] releasedSince;
+    /** The attempt's fingerprints that were logged after its fence; null until a message needs them. */
+    private @Nullable Set<Integer> releasedSince;
 
     private Inbox(PartitionUpdates updates, Scope scope, Delivery attempt, long fence) {
         this.updates = updates;
         this.scope = scope;
         this.attempt = attempt;
+        this.log = new ReleaseLog(scope.store, scope.hidden, scope.state.isFormat4());
         this.fence = fence;
         this.released = ByteBuffer.allocate(attempt.items().size() * Integer.BYTES);
     }
@@ -68,13 +71,13 @@ public final class Inbox {
     public static Delivery.Answer apply(PartitionUpdates updates, Scope scope, Delivery attempt) {
         long startMs = updates.watch().nowMs();
         HiddenTotals before = HiddenTotals.read(scope.store);
+        Inbox inbox = new Inbox(updates, scope, attempt, before.fence);
         boolean current = Opcode.DELIVER.isEnabledIn(scope.state)
                 && attempt.group() == scope.replica.group()
                 && attempt.repairs() == scope.repairs()
                 && scope.repairs() == scope.state.reconciledRepairs
                 && attempt.fence() <= before.fence
-                && attempt.fence() >= Math.max(before.horizon, before.fence - SLOTS);
-        Inbox inbox = new Inbox(updates, scope, attempt, before.fence);
+                && attempt.fence() >= Math.max(before.horizon, inbox.log.start(before.fence));
         List<Verdict> verdicts = new ArrayList<>();
         for (Delivery.Item item : attempt.items()) {
             // A release writes little, and must not wait behind messages that fill every entry.
@@ -84,7 +87,8 @@ public final class Inbox {
         return new Delivery.Answer(
                 Receiver.of(scope.state, scope.repairs(), inbox.logReleases(), scope.entry.applicationVersion()),
                 verdicts,
-                updates.watch().nowMs() - startMs);
+                updates.watch().nowMs() - startMs,
+                Delivery.Answer.UNKNOWN);
     }
 
     private Verdict take(Delivery.Item item) {
@@ -126,30 +130,25 @@ public final class Inbox {
 
     private boolean wasReleased(Origin id) {
         if (releasedSince == null) {
-            IntStream.Builder all = IntStream.builder();
-            for (long batch = attempt.fence() + 1; batch <= fence; batch++) {
-                byte[] logged = scope.store.get(slotOf(batch));
-                for (ByteBuffer in = ByteBuffer.wrap(logged == null ? new byte[0] : logged); in.hasRemaining(); ) {
-                    all.add(in.getInt());
+            int[] own = attempt.items().stream()
+                    .filter(item -> item.kind() != Delivery.Kind.RELEASE)
+                    .mapToInt(item -> item.id().fingerprint())
+                    .sorted()
+                    .toArray();
+            Set<Integer> found = new HashSet<>();
+            log.forEach(attempt.fence(), fence, logged -> {
+                if (Arrays.binarySearch(own, logged) >= 0) {
+                    found.add(logged);
                 }
-            }
-            releasedSince = all.build().sorted().toArray();
+            });
+            releasedSince = found;
         }
-        return Arrays.binarySearch(releasedSince, id.fingerprint()) >= 0;
+        return !releasedSince.isEmpty() && releasedSince.contains(id.fingerprint());
     }
 
     /** Returns the fence afterwards. */
     private long logReleases() {
-        if (released.position() == 0) {
-            return fence;
-        }
-        scope.store.put(slotOf(fence + 1), Arrays.copyOf(released.array(), released.position()));
-        scope.hidden.totals().fence = fence + 1;
-        return fence + 1;
-    }
-
-    private static byte[] slotOf(long batch) {
-        return HiddenKeys.releaseSlot((int) (batch % SLOTS));
+        return released.position() == 0 ? fence : log.append(Arrays.copyOf(released.array(), released.position()));
     }
 
     private static ByteBuffer pairOf(Delivery.Item item) {

@@ -17,10 +17,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.IntPredicate;
 import java.util.function.LongFunction;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -31,11 +33,17 @@ public final class Outbox {
     public static final int MAX_PAGE_MESSAGES = 512;
     /** A read ends after this many bytes, plus one message. */
     public static final int READ_BYTES = 512 << 10;
+    /** A page ends after this many bytes, plus one message. */
+    public static final int PAGE_BYTES = 384 << 10;
 
     /** Above {@link #MAX_PAGE_MESSAGES}, so that the releases of one page do not fill the next page. */
     private static final int MAX_PAGE_RELEASES = 2 * MAX_PAGE_MESSAGES;
 
-    private static final int PAGE_BYTES = 384 << 10;
+    /** Also bounds the turns that find nothing. */
+    private static final int MAX_PAGE_TURNS = 4 * MAX_PAGE_MESSAGES;
+    /** One turn takes at most this fraction of a page. */
+    private static final int MIN_TURNS_PER_PAGE = 16;
+
     private static final int MAX_REASON_CHARS = 200;
     private static final byte[] NOTHING = {};
 
@@ -45,11 +53,14 @@ public final class Outbox {
      *
      * @param releasesFrom the start of the last page, whose messages have become release records
      * @param limit the most messages
+     * @param byTurns whether the next page follows the {@link Turns}, and leaves both positions as they are
      */
     @SuppressWarnings("ArrayRecordComponent") // instances are never compared
-    public record Cursor(byte[] releasesFrom, byte[] from, int limit) {
-        public static Cursor start(int limit) {
-            return new Cursor(NOTHING, NOTHING, limit);
+    public record Cursor(byte[] releasesFrom, byte[] from, int limit, boolean byTurns) {
+        public static final Cursor START = new Cursor(NOTHING, NOTHING, 1, false);
+
+        public Cursor withLimit(int messages) {
+            return new Cursor(releasesFrom, from, messages, byTurns);
         }
 
         public boolean isStart() {
@@ -63,12 +74,17 @@ public final class Outbox {
      * @param routes the likely group of each hash; {@link Ranges#NONE} if there is none
      * @param receivers by group. They must have been noted before this read begins
      * @param cursors gives the cursor of a group; null to skip it
+     * @param claimed the outbox entries to leave out. It may change during the read, and must have a message only after
+     *     its receiver has taken it
+     * @param turns null unless there is a backlog
      * @param checker checks each message
      */
     public record Query(
             Ranges routes,
             Map<Long, Receiver> receivers,
             LongFunction<@Nullable Cursor> cursors,
+            Set<ByteBuffer> claimed,
+            @Nullable Turns turns,
             PartitionMachine checker) {}
 
     /** A hash whose owner is not known to take messages of this version. */
@@ -88,14 +104,16 @@ public final class Outbox {
         private final Cursor cursor;
         private final List<Delivery.Item> items = new ArrayList<>();
         private final List<byte[]> entries = new ArrayList<>();
+        private final boolean byTurns;
         private int messages;
         private int parkedPairs;
         private int bytes;
         /** Where the next page starts; null unless this one is full. */
         private byte @Nullable [] next;
 
-        private Page(Cursor cursor) {
+        private Page(Cursor cursor, boolean byTurns) {
             this.cursor = cursor;
+            this.byTurns = byTurns;
         }
 
         public List<Delivery.Item> items() {
@@ -106,28 +124,51 @@ public final class Outbox {
             return messages;
         }
 
-        public boolean isFull() {
-            return next != null;
+        public int bytes() {
+            return bytes;
         }
 
-        public Cursor nextCursor(int limit) {
-            return next == null ? Cursor.start(limit) : new Cursor(cursor.from, next, limit);
+        public boolean reachesLimit() {
+            return messages >= cursor.limit;
         }
 
-        /** As {@link #nextCursor(int)}. If the receiver's entry was full, the next page has the pairs that it left. */
-        public Cursor nextCursor(int limit, List<Delivery.Verdict> verdicts) {
+        /** Whether further pages follow, which expect that this one is settled. */
+        public boolean isInBacklog() {
+            return byTurns || isFull();
+        }
+
+        /** Whether it has only a few releases, and so need not be sent at once. */
+        public boolean mayWait() {
+            return messages == 0 && !isInBacklog();
+        }
+
+        /** The outbox entries of the items at these positions. */
+        public List<ByteBuffer> entries(IntPredicate wanted) {
+            return IntStream.range(0, entries.size())
+                    .filter(wanted)
+                    .mapToObj(i -> ByteBuffer.wrap(entries.get(i)))
+                    .toList();
+        }
+
+        /** Pages of the rotation and pages by turns alternate, until the rotation ends. */
+        public Cursor nextCursor() {
+            return byTurns
+                    ? new Cursor(cursor.releasesFrom, cursor.from, cursor.limit, false)
+                    : next == null ? Cursor.START : continueAt(next);
+        }
+
+        /** As {@link #nextCursor()}. If the receiver's entry was full, the next page has the pairs that it left. */
+        public Cursor nextCursor(List<Delivery.Verdict> verdicts) {
             boolean left = false;
-            for (int i = items.size() - 1; i >= 0; i--) {
+            for (int i = items.size() - 1; i >= 0 && !byTurns; i--) {
                 if (items.get(i).kind() == Delivery.Kind.RELEASE) {
                     continue;
                 } else if (verdicts.get(i).taken()) {
-                    return left
-                            ? new Cursor(cursor.from, HiddenKeys.afterPair(entries.get(i)), limit)
-                            : nextCursor(limit);
+                    return left ? continueAt(HiddenKeys.afterPair(entries.get(i))) : nextCursor();
                 }
                 left = true;
             }
-            return nextCursor(limit);
+            return nextCursor();
         }
 
         /** The settlements for the items that the receiver has taken. */
@@ -140,6 +181,14 @@ public final class Outbox {
                             items.get(i).kind() == Delivery.Kind.RELEASE,
                             verdicts.get(i).refusal()))
                     .toList();
+        }
+
+        private boolean isFull() {
+            return next != null;
+        }
+
+        private Cursor continueAt(byte[] position) {
+            return new Cursor(cursor.from, position, cursor.limit, true);
         }
 
         private void endAfter(byte[] entry) {
@@ -166,9 +215,16 @@ public final class Outbox {
     /** Answers a query. A range of hashes that it skips costs one seek, however many messages wait for it. */
     public static Read read(ReadView store, ShardState state, Query query) {
         Outbox outbox = new Outbox(store, state, query);
+        Turns turns = query.turns;
+        if (turns != null) {
+            turns.update(store, state, query.routes);
+        }
         for (byte[] from = HiddenKeys.outboxStart(0); from != null && outbox.bytes < READ_BYTES; from = outbox.resume) {
             outbox.resume = null;
             store.scan(from, HiddenKeys.outboxStart(Ranges.END), (entry, empty) -> outbox.visit(entry));
+        }
+        if (turns != null && outbox.bytes < READ_BYTES) {
+            turns.retain(outbox::hasBacklog);
         }
         return new Read(outbox.pages, outbox.needs, outbox.skipped, outbox.bytes < READ_BYTES);
     }
@@ -234,10 +290,10 @@ public final class Outbox {
                 skipped.add(group);
                 return HiddenKeys.outboxStart(end);
             }
-            page = new Page(cursor);
+            page = startPage(cursor, group, receiver);
             pages.put(group, page);
         }
-        if (page.isFull()) {
+        if (page.isInBacklog()) {
             return HiddenKeys.outboxStart(end);
         } else if (Arrays.compareUnsigned(entry, page.cursor.releasesFrom) < 0) {
             byte[] rangeEnd = HiddenKeys.outboxStart(end);
@@ -246,12 +302,72 @@ public final class Outbox {
         return add(page, entry, group, receiver) ? null : HiddenKeys.afterPair(entry);
     }
 
+    private boolean hasBacklog(long group) {
+        Page page = pages.get(group);
+        return page == null
+                ? skipped.contains(group) || needs.containsKey(group)
+                : page.isInBacklog() || !page.cursor.isStart();
+    }
+
+    /** Returns a finished page by turns, or else an empty page of the rotation. */
+    private Page startPage(Cursor cursor, long group, Receiver receiver) {
+        Turns turns = query.turns;
+        if (turns != null && cursor.byTurns) {
+            Page page = new Page(cursor, true);
+            int[] taken = {0};
+            turns.serve(
+                    group,
+                    () -> !page.isFull() && bytes < READ_BYTES && ++taken[0] <= MAX_PAGE_TURNS,
+                    flow -> takeTurn(page, flow, group, receiver));
+            if (!page.items.isEmpty()) {
+                return page;
+            }
+        }
+        return new Page(cursor, false);
+    }
+
+    /** Adds the oldest messages of a receiver's next pair. Returns false if the receiver has no pending message. */
+    private boolean takeTurn(Page page, Turns.Flow flow, long group, Receiver receiver) {
+        byte[] from = flow.from;
+        flow.from = null;
+        if (!receiver.serves(flow.hash)) {
+            return true;
+        }
+        int before = page.messages;
+        int most = Math.max(1, page.cursor.limit / MIN_TURNS_PER_PAGE);
+        byte[][] pairEnd = {NOTHING};
+        store.scan(
+                from == null ? HiddenKeys.outboxStart(flow.hash) : from,
+                HiddenKeys.outboxStart(flow.hash + 1),
+                (entry, empty) -> {
+                    if (Arrays.compareUnsigned(entry, pairEnd[0]) >= 0) {
+                        if (page.messages > before) {
+                            flow.from = pairEnd[0];
+                            return false;
+                        }
+                        pairEnd[0] = HiddenKeys.afterPair(entry);
+                    }
+                    if (add(page, entry, group, receiver)
+                            && !page.isFull()
+                            && bytes < READ_BYTES
+                            && page.messages - before < most) {
+                        return true;
+                    }
+                    flow.from = pairEnd[0];
+                    return false;
+                });
+        return from != null || flow.from != null || page.messages > before;
+    }
+
     /** Returns whether the page may have the next row of this pair too. */
     private boolean add(Page page, byte[] entry, long group, Receiver receiver) {
+        if (query.claimed.contains(ByteBuffer.wrap(entry))) {
+            return true;
+        }
         byte[] row = HiddenKeys.rowOfOutboxEntry(entry);
         StoredMessage message = StoredMessage.decode(Objects.requireNonNull(store.get(row)));
         if (!state.owns(RowKeys.hashOf(row))
-                || (!message.released() && Arrays.compareUnsigned(entry, page.cursor.from) < 0)) {
+                || (!message.released() && !page.byTurns && Arrays.compareUnsigned(entry, page.cursor.from) < 0)) {
             return false;
         }
         boolean parked = message.version() > receiver.version();
@@ -266,7 +382,7 @@ public final class Outbox {
             page.bytes += size;
             bytes += size;
         }
-        if (page.messages >= page.cursor.limit
+        if (page.reachesLimit()
                 || page.parkedPairs >= MAX_PAGE_MESSAGES
                 || page.items.size() - page.messages >= MAX_PAGE_RELEASES
                 || page.bytes >= PAGE_BYTES) {

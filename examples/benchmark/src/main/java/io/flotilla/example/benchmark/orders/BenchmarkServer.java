@@ -61,11 +61,15 @@ public final class BenchmarkServer {
     /** An {@link #ORDER} whose timer fires after {@link #SHORT_DELAY}, and emits an event. */
     static final byte EXPIRING_ORDER = 10;
 
+    /** Sends a {@link #PLAIN} to each of {@link #FAN_OUT_ITEMS} accounts, from the number that follows the time. */
+    static final byte FAN_OUT = 11;
+
     /** The system property for the memory of RocksDB. */
     static final String MEMORY_MB = "benchmark.memory.mb";
 
     static final int FILL_BYTES = 20_000;
     static final int BULK_ITEMS = 10;
+    static final int FAN_OUT_ITEMS = 2_000;
     static final Duration SHORT_DELAY = Duration.ofSeconds(5);
 
     /** Returns the delays since the last call, in microseconds (i32 each). */
@@ -172,6 +176,11 @@ public final class BenchmarkServer {
             } else if (payload[0] == TRANSFER || payload[0] == BULK_TRANSFER) {
                 for (int i = 0; i < (payload[0] == TRANSFER ? 1 : BULK_ITEMS); i++) {
                     partition.send(receiverOf(payload), creditOf(payload));
+                }
+            } else if (payload[0] == FAN_OUT) {
+                int first = ByteBuffer.wrap(payload).getInt(1 + Long.BYTES);
+                for (int i = 0; i < FAN_OUT_ITEMS; i++) {
+                    partition.send(keyOf(first + i), new byte[] {PLAIN});
                 }
             } else if (payload[0] == SINK_TRANSFER) {
                 partition.emit(creditOf(payload));

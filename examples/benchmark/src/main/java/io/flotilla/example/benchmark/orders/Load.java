@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 
-/** Drives the calls of a benchmark, and reads its figures from the servers. Used by one thread. */
+/** Drives the calls of a benchmark, and reads its figures from the servers. Thread safe. */
 final class Load {
     static final Duration TIMEOUT = Duration.ofMinutes(1);
     static final int PAIRS = 3;

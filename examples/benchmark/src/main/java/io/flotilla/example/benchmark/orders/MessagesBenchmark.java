@@ -19,6 +19,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntSupplier;
 import java.util.stream.Collectors;
@@ -32,6 +33,8 @@ record MessagesBenchmark(Load load) {
     private static final int STEADY_RATE = 500;
     private static final int HOT_SECONDS = 600;
     private static final int PENDING = 1_000_000;
+    private static final int FAN_OUT_BACKLOG = 300_000;
+    private static final int MANY_GROUPS = 40;
     private static final int BACKUP_GROUPS = 16;
     private static final int BACKUP_ROWS = 2_000_000_000 / BenchmarkServer.FILL_BYTES;
 
@@ -92,6 +95,54 @@ record MessagesBenchmark(Load load) {
         return "\"pending\":" + pending + "," + before + "," + steady(others, SECONDS);
     }
 
+    /**
+     * One key sends to new keys until its backlog is full. Measures the messages of the other keys of its group, until
+     * that backlog has ended.
+     */
+    String fanOut() {
+        ShardStatus.Group own = load.shards.status(TIMEOUT).join().groups().get(0);
+        List<Integer> accounts = IntStream.range(0, ACCOUNTS)
+                .filter(account ->
+                        own.ranges().stream().anyMatch(range -> range.contains(BenchmarkServer.keyOf(account))))
+                .boxed()
+                .toList();
+        IntSupplier others = anyOf(accounts.subList(1, accounts.size()));
+        steady(MessagesBenchmark::anyAccount, SECONDS / 2);
+        AtomicLong most = new AtomicLong();
+        long startNs = System.nanoTime();
+        CompletableFuture<Integer> sent = CompletableFuture.supplyAsync(
+                () -> {
+                    int count = 0;
+                    for (; most.get() < FAN_OUT_BACKLOG && count < PENDING; count += BenchmarkServer.FAN_OUT_ITEMS) {
+                        call(BenchmarkServer.FAN_OUT, accounts.get(0), ACCOUNTS + count)
+                                .join();
+                        most.accumulateAndGet(load.total(ShardStatus.Hidden::messages), Math::max);
+                    }
+                    return count;
+                },
+                task -> new Thread(task, "fan-out").start());
+        while (!sent.isDone() || load.total(ShardStatus.Hidden::messages) > BenchmarkServer.FAN_OUT_ITEMS) {
+            load.openLoop(() -> call(BenchmarkServer.TRANSFER, others.getAsInt(), anyAccount()), STEADY_RATE / 10, 1);
+        }
+        load.awaitZero(ShardStatus.Hidden::messages);
+        return String.format(
+                Locale.ROOT,
+                "\"sent\":%d,\"most_pending\":%d,\"seconds\":%.0f,%s",
+                sent.join(),
+                most.get(),
+                (System.nanoTime() - startNs) / 1e9,
+                describe("others", load.takeDelays()));
+    }
+
+    /** Measures saturated and steady transfers with four groups, and then with many. */
+    String manyGroups() {
+        sustained(BenchmarkServer.TRANSFER);
+        String few = entriesAndDelay();
+        load.shards.resize(MANY_GROUPS, Duration.ofMinutes(10)).join();
+        steady(MessagesBenchmark::anyAccount, SECONDS / 2);
+        return "\"groups_4\":{" + few + "},\"groups_" + MANY_GROUPS + "\":{" + entriesAndDelay() + "}";
+    }
+
     /** The longest delay of a message during a backup bounds the pause. */
     String backup(Path directory) {
         load.shards.resize(BACKUP_GROUPS, TIMEOUT).join();
@@ -113,6 +164,20 @@ record MessagesBenchmark(Load load) {
                 backup.join().isConsistentCut(),
                 (System.nanoTime() - startNs) / 1e9,
                 delays[delays.length - 1] / 1_000);
+    }
+
+    /** The entries include the command, and all until the last id is released. */
+    private String entriesAndDelay() {
+        load.awaitZero(hidden -> hidden.messages() + hidden.messageIds());
+        long before = load.logEntries();
+        int calls = load.closedLoop(() -> call(BenchmarkServer.TRANSFER, anyAccount(), anyAccount()), within(SECONDS));
+        load.awaitZero(hidden -> hidden.messages() + hidden.messageIds());
+        return String.format(
+                Locale.ROOT,
+                "\"accepted_per_s\":%d,\"entries_per_transfer\":%.2f,%s",
+                calls / SECONDS,
+                (load.logEntries() - before) / (double) calls,
+                steady(MessagesBenchmark::anyAccount, SECONDS));
     }
 
     /** The rate includes the time until the last credit has arrived. */

@@ -25,7 +25,7 @@ import java.util.function.Supplier;
  */
 public final class OrdersBenchmark {
     private static final List<String> WORKLOADS =
-            List.of("rate", "steady", "million", "transfers", "hot", "backlog", "backup", "json");
+            List.of("rate", "steady", "million", "transfers", "hot", "backlog", "fanout", "groups", "backup", "json");
 
     private static final int MILLION = 1_000_000;
     /** Those of the four groups and of the map. */
@@ -69,6 +69,8 @@ public final class OrdersBenchmark {
             case "transfers" -> messages.transfers();
             case "hot" -> messages.hotKey();
             case "backlog" -> messages.backlog();
+            case "fanout" -> messages.fanOut();
+            case "groups" -> messages.manyGroups();
             case "json" -> new CodecBenchmark(load).run();
             default -> messages.backup(directory.resolve("copy"));
         };
