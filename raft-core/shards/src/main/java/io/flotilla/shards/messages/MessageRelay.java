@@ -184,7 +184,9 @@ public final class MessageRelay {
                     occupied.add(to);
                 }
             });
-            turns = nowMs - backlogSeenMs < KEEP_TURNS_MS ? turns : null;
+            if (nowMs - backlogSeenMs >= KEEP_TURNS_MS && cursors.values().stream().allMatch(Outbox.Cursor::isStart)) {
+                turns = null;
+            }
             schedule = turns;
         }
         Map<Long, Receiver> noted = receivers.noted();

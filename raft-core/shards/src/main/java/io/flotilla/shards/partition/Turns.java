@@ -37,6 +37,9 @@ public final class Turns {
     /** A sender with more receivers than this yields one to a sender that has none. */
     private static final int FEW_RECEIVERS = 4;
 
+    /** A turn costs a seek, so the rotation delivers the rest of a long backlog more cheaply. */
+    private static final int MAX_ROUNDS_PER_PAGE = 64;
+
     /** The work of one {@link #update}, in scanned entries. */
     private static final int MAX_WORK = 32_768;
 
@@ -124,10 +127,11 @@ public final class Turns {
             return;
         }
         long page = ++pages;
+        Map<ByteBuffer, Integer> rounds = new HashMap<>();
         List<Sender> finished = new ArrayList<>();
         while (!lane.order.isEmpty() && hasCapacity.getAsBoolean()) {
             Sender sender = lane.order.remove();
-            if (sender.flows.element().wrappedIn == page) {
+            if (sender.flows.element().wrappedIn == page || rounds.merge(sender.key, 1, Integer::sum) > MAX_ROUNDS_PER_PAGE) {
                 finished.add(sender);
                 continue;
             }
