@@ -184,7 +184,8 @@ public final class MessageRelay {
                     occupied.add(to);
                 }
             });
-            if (nowMs - backlogSeenMs >= KEEP_TURNS_MS && cursors.values().stream().allMatch(Outbox.Cursor::isStart)) {
+            if (nowMs - backlogSeenMs >= KEEP_TURNS_MS
+                    && cursors.values().stream().allMatch(Outbox.Cursor::isStart)) {
                 turns = null;
             }
             schedule = turns;

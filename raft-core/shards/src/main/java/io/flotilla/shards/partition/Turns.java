@@ -131,7 +131,8 @@ public final class Turns {
         List<Sender> finished = new ArrayList<>();
         while (!lane.order.isEmpty() && hasCapacity.getAsBoolean()) {
             Sender sender = lane.order.remove();
-            if (sender.flows.element().wrappedIn == page || rounds.merge(sender.key, 1, Integer::sum) > MAX_ROUNDS_PER_PAGE) {
+            if (sender.flows.element().wrappedIn == page
+                    || rounds.merge(sender.key, 1, Integer::sum) > MAX_ROUNDS_PER_PAGE) {
                 finished.add(sender);
                 continue;
             }
