@@ -110,6 +110,21 @@ final class Load {
                 .toArray();
     }
 
+    /** As {@link #takeDelays}, but waits for this many, so that the longest are not missed. */
+    int[] awaitDelays(int count) {
+        int[] delays = takeDelays();
+        for (BooleanSupplier inTime = within(600); delays.length < count; ) {
+            if (!inTime.getAsBoolean()) {
+                throw new IllegalStateException("only " + delays.length + " of " + count + " delays were recorded");
+            }
+            LockSupport.parkNanos(200_000_000);
+            delays = IntStream.concat(IntStream.of(delays), IntStream.of(takeDelays()))
+                    .sorted()
+                    .toArray();
+        }
+        return delays;
+    }
+
     List<byte[]> callAll(String service, byte[] request) {
         return Servers.INITIAL.stream()
                 .map(id -> client.call(id, service, request, TIMEOUT).join())

@@ -6,6 +6,7 @@ import static io.flotilla.example.benchmark.orders.Load.TIMEOUT;
 import static io.flotilla.example.benchmark.orders.Load.describe;
 import static io.flotilla.example.benchmark.orders.Load.within;
 
+import io.flotilla.example.infrastructure.Servers;
 import io.flotilla.server.Backup;
 import io.flotilla.server.ClusterAdmin;
 import io.flotilla.shards.ShardStatus;
@@ -96,8 +97,8 @@ record MessagesBenchmark(Load load) {
     }
 
     /**
-     * One key sends to new keys until its backlog is full. Measures the messages of the other keys of its group, until
-     * that backlog has ended.
+     * One key sends to new keys until its backlog is full. Measures the messages of the other keys of its group
+     * meanwhile, and for some seconds afterwards.
      */
     String fanOut() {
         ShardStatus.Group own = load.shards.status(TIMEOUT).join().groups().get(0);
@@ -121,17 +122,19 @@ record MessagesBenchmark(Load load) {
                     return count;
                 },
                 task -> new Thread(task, "fan-out").start());
-        while (!sent.isDone() || load.total(ShardStatus.Hidden::messages) > BenchmarkServer.FAN_OUT_ITEMS) {
-            load.openLoop(() -> call(BenchmarkServer.TRANSFER, others.getAsInt(), anyAccount()), STEADY_RATE / 10, 1);
+        int transfers = 0;
+        for (int secondsLeft = SECONDS; secondsLeft > 0; secondsLeft -= sent.isDone() ? 1 : 0) {
+            transfers += load.openLoop(
+                    () -> call(BenchmarkServer.TRANSFER, others.getAsInt(), anyAccount()), STEADY_RATE / 10, 1);
         }
-        load.awaitZero(ShardStatus.Hidden::messages);
+        int[] delays = load.awaitDelays(transfers * Servers.INITIAL.size());
         return String.format(
                 Locale.ROOT,
                 "\"sent\":%d,\"most_pending\":%d,\"seconds\":%.0f,%s",
                 sent.join(),
                 most.get(),
                 (System.nanoTime() - startNs) / 1e9,
-                describe("others", load.takeDelays()));
+                describe("others", delays));
     }
 
     /** Measures saturated and steady transfers with four groups, and then with many. */
