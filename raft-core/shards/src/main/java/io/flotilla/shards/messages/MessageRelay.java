@@ -82,7 +82,7 @@ public final class MessageRelay {
         }
     }
 
-    /** The pages for one group. One with messages is in flight at a time, which keeps the order of each pair of keys. */
+    /** The pages for one group. One with messages is in flight at a time, which keeps each pair in order. */
     private static final class Channel extends Retried {
         Outbox.Cursor cursor = Outbox.Cursor.START;
         long rotationBeganMs;

@@ -22,7 +22,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** A host's view of the receiving groups: their states, their queues, and its budget of bytes in flight. Thread safe. */
+/** A host's view of the receiving groups: their states and queues, and a budget of bytes. Thread safe. */
 public final class Receivers {
     /** Bounds the bytes in flight, however many groups the host leads. */
     private static final long MAX_BYTES = 16 << 20;

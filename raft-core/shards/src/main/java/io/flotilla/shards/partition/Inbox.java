@@ -41,8 +41,8 @@ import org.jspecify.annotations.Nullable;
  *       the same entry deletes.
  * </ol>
  *
- * <p><b>Order.</b> For each pair of keys, an attempt starts at the oldest pending message that the receiver is not known
- * to have taken. The receiver takes no message of a pair after one that waits.
+ * <p><b>Order.</b> For each pair of keys, an attempt starts at the oldest pending message that the receiver is not
+ * known to have taken. The receiver takes no message of a pair after one that waits.
  */
 public final class Inbox {
     private static final int MAX_REASON_CHARS = 300;
