@@ -87,7 +87,7 @@ enum Mistake {
     TAKE_SKIPS_TERM_ENTRIES(LookupTables.INVARIANT, 1),
 
     /** A message does not move with its sender. */
-    TAKE_DROPS_MESSAGES(Bank.IN_ORDER, 3),
+    TAKE_DROPS_MESSAGES(Bank.IN_ORDER, 4),
 
     /** A message gets a new id when it moves, so its release misses the receipt. */
     TAKE_RENAMES_MESSAGES(Bank.NO_IDS_LEFT, 6),
@@ -111,7 +111,7 @@ enum Mistake {
     RECEIPT_FORGETS_REFUSAL(Bank.TOTAL, 4),
 
     /** A held group delivers and settles. */
-    HOLD_IS_IGNORED(Bank.CUT, 12),
+    HOLD_IS_IGNORED(Bank.CUT, 2),
 
     /** A backup counts as a cut although its hold has lapsed. */
     HOLD_IS_NOT_CHECKED(Bank.CUT, 2),
