@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 
-/** Drives the calls of a benchmark, and reads its figures from the servers. Used by one thread. */
+/** Drives the calls of a benchmark, and reads its figures from the servers. Thread safe. */
 final class Load {
     static final Duration TIMEOUT = Duration.ofMinutes(1);
     static final int PAIRS = 3;
@@ -108,6 +108,21 @@ final class Load {
                 })
                 .sorted()
                 .toArray();
+    }
+
+    /** As {@link #takeDelays}, but waits for this many, so that the longest are not missed. */
+    int[] awaitDelays(int count) {
+        int[] delays = takeDelays();
+        for (BooleanSupplier inTime = within(600); delays.length < count; ) {
+            if (!inTime.getAsBoolean()) {
+                throw new IllegalStateException("only " + delays.length + " of " + count + " delays were recorded");
+            }
+            LockSupport.parkNanos(200_000_000);
+            delays = IntStream.concat(IntStream.of(delays), IntStream.of(takeDelays()))
+                    .sorted()
+                    .toArray();
+        }
+        return delays;
     }
 
     List<byte[]> callAll(String service, byte[] request) {
