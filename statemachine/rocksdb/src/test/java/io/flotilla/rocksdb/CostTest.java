@@ -47,11 +47,12 @@ class CostTest extends Replicas {
     void queuePassesEachDeletedKeyAboutOnce(boolean updateScans, long cacheBytes) throws Exception {
         int entries = 3_000;
         Replica replica = open(closeLater(new RocksDbStores(root, MEMORY_BYTES, cacheBytes, options -> {})), "a");
-        replica.fill(0, 10, 1);
+        int queued = 500; // more than the cache holds, so that the deletions reach RocksDB
+        replica.fill(0, queued, 1);
         PerfContext counts = counts();
         for (int number = 0; number < entries; number++) {
             byte[] head = key(number);
-            byte[] tail = key(number + 10L);
+            byte[] tail = key((long) number + queued);
             replica.nextDeadline(store ->
                     assertThat(store.scan(key(0), null, 1).get(0).key()).isEqualTo(head));
             replica.update(store -> {
