@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# compare.sh [--rows=a,b] [--runs=3] [--systems=default,production,jraft,ratis,aeron,pebble,tan,etcd,rheakv,postgres] [--results=DIR]
+# compare.sh [--rows=a,b] [--runs=3] [--systems=default,production,rocksdb,jraft,ratis,aeron,pebble,tan,etcd,rheakv,postgres] [--results=DIR]
 #   Runs Flotilla and other Raft systems in turn and writes one JSON line per run to examples/benchmark/results/ROW.jsonl.
 #   Then updates the table in examples/benchmark/SPEED.md, or prints it if --results is given.
 #   examples/benchmark/rows.txt defines the rows; all run by default. "default" is Flotilla with default settings, and
-#   "production" adds TLS, sessions, metrics and G1. "flotilla" runs the state machine on the protocol thread.
+#   "production" adds TLS, sessions, metrics and G1. "flotilla" runs the state machine on the protocol thread, and "rocksdb" stores each write.
 # compare.sh --table
 #   Regenerates the table and the charts from existing results.
 #
@@ -12,7 +12,7 @@
 # HEAP (4g) is Flotilla's heap size, PEER_HEAP (6g) that of the other JVM libraries. NATIVE_WARMUP (WARMUP) applies to
 # dragonboat, etcd and the kv- rows, which run no optimizing JIT compiler.
 # The store- rows share one cluster in each run, with KEYS (400000) keys. Their SECONDS_MEASURED is 45. Without WARMUP,
-# their JVMs warm up until the compilers take under a tenth of the CPU time. JOPTS replaces the compiler's flags of both systems.
+# their JVMs warm up until the compilers take under a tenth of the CPU time. JOPTS replaces the compiler's flags of all JVM systems, in every row.
 # The orders- rows also share one cluster, and run examples/orders.sh --warm and peers/postgres.sh. Their SECONDS_MEASURED is 60.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -23,7 +23,7 @@ rows_file=$module/rows.txt
 peers=$module/peers/run.sh
 rows=all
 runs=3
-systems=default,production,jraft,ratis,aeron,pebble,tan,etcd,rheakv,postgres
+systems=default,production,rocksdb,jraft,ratis,aeron,pebble,tan,etcd,rheakv,postgres
 results=$module/results
 table_only=false
 warmup=${WARMUP:-20}
@@ -71,6 +71,7 @@ unfit() {
   esac
   case $system in
     flotilla | default | production) ;;
+    rocksdb) [[ $4 = busy-* && $groups -le 2000 ]] || echo "$other_kind" ;;
     jraft | ratis) [ "$groups" -lt 500 ] || echo "cannot start that many groups on a machine of this size" ;;
     aeron) [ "$groups:$workload" = 1:write ] || echo "$other_kind" ;;
     pebble | tan)
@@ -199,16 +200,17 @@ run_flotilla() {
     run_kv flotilla "$@"
     return
   fi
-  HEAP=${HEAP:-4g} JOPTS="-XX:+UseTransparentHugePages ${JOPTS:-}" \
+  HEAP=${HEAP:-4g} JOPTS="-XX:+UseTransparentHugePages ${JOPTS-$few_cores}" \
     "$here/benchmark.sh" "$1" "${@:5}" --groups="$2" --payload="$3" --window="$4" --warmup="$warmup" --seconds="$seconds"
 }
 
 defaults=(--apply-with-step=false --apply-workers=2 --machine=memory)
 run_default() { run_flotilla "$@" "${defaults[@]}"; }
+run_rocksdb() { run_flotilla "$@" --apply-with-step=false --apply-workers=2 --machine=rocksdb; }
 run_production() { run_flotilla "$@" --production "${defaults[@]}"; }
 
 run_on_jvm() {
-  HEAP=${PEER_HEAP:-6g} "$peers" "$1" "$2" --groups="$3" --payload="$4" --window="$5" --warmup="$warmup" --seconds="$seconds"
+  HEAP=${PEER_HEAP:-6g} JOPTS=${JOPTS-$few_cores} "$peers" "$1" "$2" --groups="$3" --payload="$4" --window="$5" --warmup="$warmup" --seconds="$seconds"
 }
 
 run_jraft() { run_on_jvm jraft "$@"; }
@@ -228,7 +230,7 @@ label() {
   case $1 in
     jraft) echo sofa-jraft ;;
     aeron) echo aeron-cluster ;;
-    default | production) echo "flotilla-$1" ;;
+    default | production | rocksdb) echo "flotilla-$1" ;;
     pebble | tan) echo "dragonboat-$1" ;;
     *) echo "$1" ;;
   esac
@@ -256,7 +258,7 @@ choose_systems() {
   fit=()
   [ -n "$(cell "$row" 2)" ] || { say "no row \"$row\" in $rows_file; available rows:" $(all_rows); exit 2; }
   for system in ${systems//,/ }; do
-    reason=$(unfit "$system" "$(cell "$row" 2)" "$(cell "$row" 3)")
+    reason=$(unfit "$system" "$(cell "$row" 2)" "$(cell "$row" 3)" "$row")
     case $reason in
       '') fit+=("$system") ;;
       "$other_kind") ;;

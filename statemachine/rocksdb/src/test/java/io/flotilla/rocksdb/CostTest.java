@@ -60,7 +60,8 @@ class CostTest extends Replicas {
                 store.put(tail, tail);
             });
         }
-        assertThat(counts.getInternalDeleteSkippedCount()).isBetween(1L, 2L * entries);
+        // With a cache, the head can be remembered before its tombstones reach RocksDB.
+        assertThat(counts.getInternalDeleteSkippedCount()).isBetween(cacheBytes == 0 ? 1L : 0L, 2L * entries);
     }
 
     @Test

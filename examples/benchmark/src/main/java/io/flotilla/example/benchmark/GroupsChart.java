@@ -28,7 +28,8 @@ final class GroupsChart {
     }
 
     private static final List<Series> SERIES = List.of(
-            new Series(List.of(RowResults.DEFAULT), "Flotilla, default", "#1f6feb"),
+            new Series(List.of(RowResults.DEFAULT), "Flotilla, in memory", "#1f6feb"),
+            new Series(List.of("flotilla-rocksdb"), "Flotilla, on RocksDB", "#1a7f37"),
             new Series(List.of("dragonboat-pebble", "dragonboat-tan"), "dragonboat, faster store", "#6e7781"));
 
     private GroupsChart() {}
@@ -56,7 +57,7 @@ final class GroupsChart {
         }
         for (int i = 0; i < SERIES.size(); i++) {
             Series series = SERIES.get(i);
-            body.append(text(430 + 150 * i, 22, series.colour, series.title));
+            body.append(text(600, 22 + 18 * i, series.colour, series.title));
             appendLine(body, series, List.copyOf(byGroups.values()), highest);
         }
         return """
