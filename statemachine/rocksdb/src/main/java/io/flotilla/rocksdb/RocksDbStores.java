@@ -271,6 +271,7 @@ public final class RocksDbStores implements AutoCloseable {
                 .setCompressionType(CompressionType.LZ4_COMPRESSION)
                 .setMaxBackgroundJobs(backgroundJobs(Runtime.getRuntime().availableProcessors()))
                 .setMaxOpenFiles(MAX_OPEN_FILES)
+                .setMaxFileOpeningThreads(1) // the default starts 15 threads for each database
                 .setAllowFAllocate(false) // each WAL would reserve the size of a memtable
                 .setBytesPerSync(1 << 20) // a large sync would delay the Raft log's
                 .setWalBytesPerSync(1 << 20)

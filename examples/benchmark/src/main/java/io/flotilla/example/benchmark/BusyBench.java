@@ -122,7 +122,7 @@ public final class BusyBench {
                 .put("p99_us", max(after, Report::p99Us))
                 .put("peak_rss_mb", peakResidentKb / 1024)
                 .put("descriptors", max(after, Report::descriptors));
-        cpu.nanosByKind().forEach((kind, nanos) -> line.put(kind + "_cpu_ns_per_op", nanos / writes));
+        line.put("cpu_ns_per_op", cpu.totalNanos() / writes).put("compiler_ns_per_op", cpu.compilerNanos() / writes);
     }
 
     private void load(int loadSeconds) throws IOException, InterruptedException {

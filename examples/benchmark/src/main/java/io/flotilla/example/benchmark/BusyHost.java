@@ -94,7 +94,7 @@ public final class BusyHost {
             for (int group = 0; group < groups; group++) {
                 host.startReplica(GroupConfig.founding(Cluster.groupId(group), number + 1L, members), factory);
             }
-        } else if (!host.groups().startAll(group -> factory).isEmpty()) {
+        } else if (!host.groups().startAllAsync(group -> factory).join().isEmpty()) {
             throw new IllegalStateException("not every replica has started: " + host.status());
         }
         new BusyHost(host, number, groups).serve();
