@@ -7,6 +7,7 @@ import io.flotilla.model.ReplicaKey;
 import io.flotilla.raft.Repair;
 import io.flotilla.replica.ReplicaHandle;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
@@ -137,7 +138,7 @@ public final class FailedReplicas {
             ReplicaCatalog.Entry entry = host.lifecycle().slots.recorded(groupId);
             ReplicaHandle handle = host.replicas().member(groupId);
             if (handle != null && handle.isOpenable() && !handle.status().hasFailed()) {
-                if (host.lifecycle().restarts.reopen(Set.of(groupId))) {
+                if (host.lifecycle().restarts.reopen(List.of(groupId))) {
                     watches.remove(groupId);
                 }
             } else if (entry == null

@@ -7,7 +7,7 @@ import io.flotilla.engine.Engine;
 import io.flotilla.rsm.WitnessMachine;
 import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.statemachine.StateMachineFactory;
-import java.util.Set;
+import java.util.Collection;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -80,7 +80,7 @@ public final class ReplicaRestarts {
     /**
      * Queues the restart of replicas that lack a working state machine, and can now open it; false if the queue is full.
      */
-    public boolean reopen(Set<Long> groupIds) {
+    public boolean reopen(Collection<Long> groupIds) {
         StartQueue queue = new StartQueue(engine);
         for (long groupId : groupIds) {
             var unused = queue.add(meter -> reopen(groupId, meter));

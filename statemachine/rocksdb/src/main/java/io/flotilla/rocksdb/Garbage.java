@@ -2,12 +2,7 @@ package io.flotilla.rocksdb;
 
 import io.flotilla.rocksdb.Levels.Table;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Collection;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableMap;
-import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
 
@@ -17,8 +12,6 @@ import java.util.function.Supplier;
  * rewrites in that time. RocksDB counts only deleted keys, and looks at those only when it is written. Thread safe.
  */
 final class Garbage {
-    /** Beyond this, neighbors are merged. */
-    private static final int MAX_SPANS = 512;
     /** This many tombstones of each period are measured, and then one in {@link #SAMPLE}, because that costs a read. */
     private static final int MEASURED = 1024;
 
@@ -26,16 +19,20 @@ final class Garbage {
     private static final long MIN_BYTES = 1 << 20;
     private static final int MAX_READ_PER_FREED = 8;
 
-    /** Passing a tombstone takes as long as compacting 32 bytes. Time is worth only itself, unlike space. */
-    static final long BYTES_PER_SKIPPED_KEY = 32 / MAX_READ_PER_FREED;
+    /** Passing a tombstone takes about as long as compacting this many bytes. */
+    static final long BYTES_PER_SKIPPED_KEY = 64;
+
     /** While other work waits for space, less garbage is worth a compaction. */
     private static final int URGENT_READ_PER_FREED = 64;
 
     /** @param id rises with each request */
     record Request(long id, Span range) {}
 
-    /** By their first keys. Their sizes are uncompressed. */
-    private final NavigableMap<byte[], Span> spans = new TreeMap<>(Arrays::compareUnsigned);
+    /** The uncompressed size of the rows that tombstones hide. */
+    private final Spans hidden = new Spans();
+
+    /** The time that scans have lost, in bytes. */
+    private final Spans skipped = new Spans();
 
     private final List<Request> requests = new ArrayList<>();
     private long lastRequestId;
@@ -59,24 +56,11 @@ final class Garbage {
 
     /** Records that a scan has passed this many tombstones between two keys. */
     void addSkipped(byte[] low, byte[] high, long keys) {
-        add(new Span(low, high, keys * BYTES_PER_SKIPPED_KEY));
+        skipped.add(new Span(low, high, keys * BYTES_PER_SKIPPED_KEY));
     }
 
-    synchronized void add(Span span) {
-        spans.merge(span.low(), span, Span::plus);
-        if (spans.size() > MAX_SPANS) {
-            // Only light neighbors merge, so that no span grows over much of the garbage. At most half remain.
-            long limit = 1 + 4 * sum(spans.values()) / MAX_SPANS;
-            List<Span> all = List.copyOf(spans.values());
-            spans.clear();
-            for (Span each : all) {
-                Map.Entry<byte[], Span> last = spans.lastEntry();
-                spans.merge(
-                        last != null && last.getValue().bytes() + each.bytes() <= limit ? last.getKey() : each.low(),
-                        each,
-                        Span::plus);
-            }
-        }
+    void add(Span row) {
+        hidden.add(row);
     }
 
     /** Makes the next {@link #requestWorthwhile} accept a smaller share of garbage. */
@@ -84,10 +68,7 @@ final class Garbage {
         urgent = true;
     }
 
-    /**
-     * Requests the ranges of which garbage is half, and that earn all the compactions that they cause: those of
-     * the files above them, and those that follow the flush. Call periodically.
-     */
+    /** Requests the ranges that have earned their compaction, and all that follows from it. Call periodically. */
     void requestWorthwhile(Supplier<Levels> files, long memtableBytes) {
         boolean hurried = beginPeriod();
         if (bytesIn(Span.ALL) < MIN_BYTES) {
@@ -115,27 +96,30 @@ final class Garbage {
         return hurried;
     }
 
-    private synchronized List<Span> wideRanges() {
+    private List<Span> wideRanges() {
         List<Span> ranges = new ArrayList<>(List.of(Span.ALL));
-        ranges.addAll(spans.values());
+        ranges.addAll(hidden.all());
+        ranges.addAll(skipped.all());
         return ranges;
     }
 
+    /** Lost time is worth only itself. Space is worth more, where it is half of its own files. */
     private void requestIfWorthwhile(Span range, Levels levels, int level, long memtableBytes, boolean hurried) {
-        long freed = bytesIn(range);
-        if (freed >= MIN_BYTES
-                && (hurried ? URGENT_READ_PER_FREED : 2) * freed >= levels.bytesFrom(level, range) + memtableBytes
-                && (hurried ? URGENT_READ_PER_FREED : MAX_READ_PER_FREED) * freed >= levels.bytesToReclaim(range)) {
+        long lost = skipped.bytesIn(range);
+        long freed = hidden.bytesIn(range);
+        boolean freesMuch = freed >= MIN_BYTES
+                && (hurried ? URGENT_READ_PER_FREED : 2) * freed >= levels.bytesFrom(level, range) + memtableBytes;
+        long earned = lost + (freesMuch ? (hurried ? URGENT_READ_PER_FREED : MAX_READ_PER_FREED) * freed : 0);
+        if (earned >= MIN_BYTES && earned >= levels.bytesToReclaim(range)) {
             request(range);
         }
     }
 
     /** Asks for a compaction, whatever it frees. It takes over the garbage that begins in the range. */
     synchronized void request(Span range) {
-        Span all = within(range).values().stream().reduce(range, Span::plus);
-        within(range).clear();
+        Span all = hidden.take(range).plus(skipped.take(range));
         for (int i = requests.size() - 1; i >= 0; i--) {
-            if (requests.size() >= MAX_SPANS || requests.get(i).range.overlaps(all)) {
+            if (requests.size() >= Spans.MAX_SPANS || requests.get(i).range.overlaps(all)) {
                 all = all.plus(requests.remove(i).range);
             }
         }
@@ -160,18 +144,7 @@ final class Garbage {
     }
 
     /** The garbage that begins in the range. */
-    synchronized long bytesIn(Span range) {
-        return sum(within(range).values());
-    }
-
-    /** It is empty for a file whose keys have another order. */
-    private Map<byte[], Span> within(Span range) {
-        return Keys.isBefore(range.high(), range.low())
-                ? new TreeMap<>(spans.comparator())
-                : spans.subMap(range.low(), true, range.high(), true);
-    }
-
-    private static long sum(Collection<Span> some) {
-        return some.stream().mapToLong(Span::bytes).sum();
+    long bytesIn(Span range) {
+        return hidden.bytesIn(range) + skipped.bytesIn(range);
     }
 }

@@ -131,7 +131,7 @@ class SpaceTest extends Replicas {
         replica.adapter.sync();
 
         for (int period = 1; period <= 3; period++) {
-            for (int round = 0; round < 35; round++) {
+            for (int round = 0; round < 18; round++) {
                 replica.read(store -> store.scan(key(1_000), null, 10));
             }
             stores.reclaim();
