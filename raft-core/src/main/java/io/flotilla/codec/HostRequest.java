@@ -259,4 +259,11 @@ public sealed interface HostRequest {
             return 0;
         }
     }
+
+    /**
+     * Asks whether the receiver still works on the query with this request id. It responds only if it does not, with a
+     * failure of that query. The check is queued behind the query, and the failure behind the query's answer, so the
+     * failure counts only if one of them was lost.
+     */
+    record QueryCheck(long requestId, long groupId, long groupUid, int timeoutMs) implements HostRequest {}
 }

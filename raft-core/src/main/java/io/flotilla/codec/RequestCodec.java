@@ -49,6 +49,7 @@ import org.agrona.DirectBuffer;
  *  13 SnapshotNotice u8 kind (0 progress, 1 needed, 2 failed, 3 too old), i64 replicaId, i64 index
  *  14 RequestPiece u8 content (0 command, 1 session entry, 2 query, 3 lease query), i32 total, i32 offset,
  *                  bytes to the end
+ *  15 QueryCheck
  * RESPONSE  every record: i64 requestId; then
  *   1 ProposeOk    i64 index, i64 term, i64 value, u8 has data, data to the end of the record
  *   2 Failed       u16 code, u8 outcome (0 not applied, 1 unknown, 2 applied), text
@@ -75,6 +76,7 @@ public final class RequestCodec {
     private static final int ECHO = 12;
     private static final int SNAPSHOT_NOTICE = 13;
     private static final int REQUEST_PIECE = 14;
+    private static final int QUERY_CHECK = 15;
     /** Group calls and host calls are encoded as proposals with these entry kinds, which never appear in a log. */
     private static final byte GROUP_CALL = 127;
 
@@ -123,7 +125,7 @@ public final class RequestCodec {
         records.wrapFrame(buffer, offset, length);
         int skipped = 0;
         while (records.next()) {
-            if (records.kind() < PROPOSE || records.kind() > REQUEST_PIECE) {
+            if (records.kind() < PROPOSE || records.kind() > QUERY_CHECK) {
                 skipped++;
                 continue;
             }
@@ -169,6 +171,10 @@ public final class RequestCodec {
             HostRequest echo = new HostRequest.Echo(requestId, groupId, body.readBoolean());
             body.requireEnd();
             return echo;
+        }
+        if (kind == QUERY_CHECK) {
+            body.requireEnd();
+            return new HostRequest.QueryCheck(requestId, groupId, groupUid, timeoutMs);
         }
         if (kind == SNAPSHOT_NOTICE) {
             return readSnapshotNotice(groupId, groupUid, body);
@@ -388,6 +394,8 @@ public final class RequestCodec {
             return REQUEST_LENGTH + Byte.BYTES + 2 * Long.BYTES;
         } else if (request instanceof HostRequest.Echo) {
             return REQUEST_LENGTH + Byte.BYTES;
+        } else if (request instanceof HostRequest.QueryCheck) {
+            return REQUEST_LENGTH;
         }
         return REQUEST_LENGTH + (request instanceof HostRequest.WitnessInvite ? 3 : 1) * Long.BYTES;
     }
@@ -523,6 +531,8 @@ public final class RequestCodec {
             return SLEEP;
         } else if (request instanceof HostRequest.Echo) {
             return ECHO;
+        } else if (request instanceof HostRequest.QueryCheck) {
+            return QUERY_CHECK;
         } else if (request instanceof RequestPiece) {
             return REQUEST_PIECE;
         } else if (request instanceof Transfer) {

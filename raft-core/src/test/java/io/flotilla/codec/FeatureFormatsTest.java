@@ -172,6 +172,7 @@ class FeatureFormatsTest {
                 Map.of("a", MemberSpec.voter("a:1"), "b", MemberSpec.learner(""), "c", MemberSpec.witness("")));
         return Stream.of(
                 request("Echo", new HostRequest.Echo(1, GROUP, true), 0),
+                request("QueryCheck", new HostRequest.QueryCheck(1, GROUP, 0, 0), 0),
                 request("Sleep", new HostRequest.Sleep(1, GROUP, UID, HostRequest.Sleep.Step.ACCEPT, 2, 3, 4), 0),
                 request(
                         "SnapshotNotice",

@@ -5,6 +5,9 @@ import static io.flotilla.engine.routing.RequestTable.State.FORWARDED;
 import io.flotilla.FlotillaException;
 import io.flotilla.codec.GroupCall;
 import io.flotilla.codec.HostMessage;
+import io.flotilla.codec.HostRequest;
+import io.flotilla.codec.RequestCodec;
+import io.flotilla.engine.flow.Priority;
 import io.flotilla.engine.identity.Peers;
 import io.flotilla.engine.routing.RequestTable.Entry;
 import io.flotilla.engine.runtime.CallbackExecutor;
@@ -19,11 +22,12 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 
 /**
- * Ends the wait for a leader's answer to a query if its host falls silent, or the group gets another leader. A query
- * that is only slow keeps waiting, because a repetition would run beside it. Owned by the step worker.
+ * Ends the wait for a leader's answer to a query if its host falls silent or does not have the query, or the group gets
+ * another leader. A query that is only slow keeps waiting, because a repetition would run beside it. Owned by the step
+ * worker.
  *
  * <p>Request ids rise, so the next id at each sweep tells the age of all forwarded requests, at no cost per request.
- * Probes and leader lookups are messages that earlier releases answer too.
+ * Probes and leader lookups are messages that earlier releases answer too; they skip a check.
  */
 final class LateReads {
     /** Each sweep looks up the leaders of at most this many groups, round robin, to limit traffic in overload. */
@@ -126,10 +130,23 @@ final class LateReads {
                 end(requestId, entry, RoutingErrors.leaderReplaced(groupId));
             } else {
                 outbound.probe(entry.host());
+                if (requestId < sweptIds[2]) {
+                    checkForLoss(requestId, entry);
+                }
                 if (leader.isEmpty()) {
                     late.computeIfAbsent(groupId, group -> new ArrayList<>()).add(requestId);
                 }
             }
+        }
+    }
+
+    /** A full queue drops frames and keeps the connection. A check could overtake the pieces of a large query. */
+    private void checkForLoss(long requestId, Entry entry) {
+        HostRequest check =
+                new HostRequest.QueryCheck(requestId, entry.request().groupId(), 0, 0);
+        if (Forwarding.largePayload(entry.request()) == null
+                && outbound.sender(entry.host()).tryAcquire(Priority.FRESH, RequestCodec.length(check))) {
+            outbound.send(entry.host(), check);
         }
     }
 

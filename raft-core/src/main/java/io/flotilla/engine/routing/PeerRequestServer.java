@@ -111,6 +111,12 @@ public final class PeerRequestServer {
             serveHostCall(call, fromHost);
             return;
         }
+        if (request instanceof HostRequest.QueryCheck) {
+            if (!responses.isUnanswered(fromHost, request.requestId())) {
+                refuse(request, fromHost, RoutingErrors.readLost());
+            }
+            return;
+        }
         Replica replica = groups.find(request.groupId(), request.groupUid());
         if (request instanceof HostRequest.RequestPiece piece) {
             boolean leads = replica != null
@@ -199,6 +205,9 @@ public final class PeerRequestServer {
         GroupCallRequest<R> local =
                 new GroupCallRequest<>(request.groupId(), call, timeoutNs(request), Routing.LOCAL_ONLY);
         local.markForRemoteCaller();
+        if (call instanceof GroupCall.Query) {
+            responses.onQuery(fromHost, request.requestId());
+        }
         respondWhenDone(local, request, fromHost, result -> GroupCallCodec.encodeResult(request.requestId(), result));
         acquirePermitAndSubmit(local, handle);
     }

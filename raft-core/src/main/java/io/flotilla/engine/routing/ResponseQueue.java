@@ -16,7 +16,9 @@ import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.Timers;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.request.ResultBudget;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -30,11 +32,16 @@ final class ResponseQueue {
     /** A response above this size, such as a subscriber's backlog, yields to fresh entries. */
     private static final int BULK_BYTES = 64 << 10;
 
+    private record QueryId(String host, long requestId) {}
+
     private final Outbound outbound;
     private final Timers timers;
     private final Peers peers;
     private final long limitBytes;
     private final Map<String, Long> bytesByHost = new TreeMap<>();
+    /** The queries that run, or whose answer has not left completely. */
+    private final Set<QueryId> unanswered = new HashSet<>();
+
     private long waitingBytes;
 
     /** Results that are sent in pieces have their own limit, so that they displace no small ones. */
@@ -48,6 +55,15 @@ final class ResponseQueue {
         this.largeResults = host.memory().outgoingResults();
     }
 
+    /** Notes a query until its response has left. */
+    void onQuery(String fromHost, long requestId) {
+        unanswered.add(new QueryId(fromHost, requestId));
+    }
+
+    boolean isUnanswered(String fromHost, long requestId) {
+        return unanswered.contains(new QueryId(fromHost, requestId));
+    }
+
     void send(String toHost, HostRequest request, HostResponse response, long deadlineNs) {
         if (response instanceof HostResponse.ProposeOk ok
                 && ok.data() != null
@@ -59,21 +75,21 @@ final class ResponseQueue {
         Priority priority = bytes > BULK_BYTES ? Priority.BULK : Priority.FRESH;
         PeerSender sender = outbound.sender(toHost);
         if (bytes <= SMALL_BYTES || response instanceof HostResponse.Failed || sender.tryAcquire(priority, bytes)) {
-            outbound.send(toHost, response);
+            sendNow(toHost, response);
         } else if (bytesByHost.getOrDefault(toHost, 0L) + bytes > limitBytes - waitingBytes) {
             // A host may hold no more than remains free, so a slow one leaves room for the others.
-            outbound.send(toHost, ForwardedFailure.toResponse(response.requestId(), overflowError(request, bytes)));
+            sendNow(toHost, ForwardedFailure.toResponse(response.requestId(), overflowError(request, bytes)));
         } else {
             count(toHost, bytes);
             long untilNs = outbound.links().timings().sendDeadlineNs(deadlineNs, timers.nowNs());
             Runnable send = () -> {
                 count(toHost, -bytes);
                 sender.tryAcquire(priority, bytes);
-                outbound.send(toHost, response);
+                sendNow(toHost, response);
             };
             Runnable drop = () -> {
                 count(toHost, -bytes);
-                outbound.send(toHost, ForwardedFailure.toResponse(response.requestId(), lateError(bytes)));
+                sendNow(toHost, ForwardedFailure.toResponse(response.requestId(), lateError(bytes)));
             };
             sender.awaitToRespond(
                     priority, request.groupId(), bytes, Waiter.of(() -> timers.nowNs() - untilNs < 0, send, drop));
@@ -100,8 +116,7 @@ final class ResponseQueue {
                 if (piece.isLast()) {
                     largeResults.release(toHost, data.length);
                 }
-                outbound.send(
-                        toHost, new HostResponse.ResultPiece(ok.requestId(), ok.index(), ok.term(), ok.value(), piece));
+                sendNow(toHost, new HostResponse.ResultPiece(ok.requestId(), ok.index(), ok.term(), ok.value(), piece));
             }
 
             @Override
@@ -119,8 +134,17 @@ final class ResponseQueue {
         }.await();
     }
 
+    private void sendNow(String toHost, HostResponse response) {
+        outbound.send(toHost, response);
+        if (!unanswered.isEmpty()
+                && (!(response instanceof HostResponse.ResultPiece next)
+                        || next.piece().isLast())) {
+            unanswered.remove(new QueryId(toHost, response.requestId()));
+        }
+    }
+
     private void fail(String toHost, HostRequest request, FlotillaException cause) {
-        outbound.send(toHost, ForwardedFailure.toResponse(request.requestId(), cause));
+        sendNow(toHost, ForwardedFailure.toResponse(request.requestId(), cause));
     }
 
     private static FlotillaException olderReleaseError(HostRequest request, String host, int bytes) {

@@ -108,6 +108,11 @@ public final class RoutingErrors {
                 Outcome.NOT_APPLIED, "the leader's host " + hostId + " fell silent before it answered the read");
     }
 
+    /** Has the type of a broken connection, so that the sender repeats the read. */
+    static FlotillaException readLost() {
+        return new FlotillaException.LeadershipLost(Outcome.NOT_APPLIED, "the read or its answer was lost on the way");
+    }
+
     static FlotillaException leaderReplaced(long groupId) {
         return new FlotillaException.LeadershipLost(
                 Outcome.NOT_APPLIED, "the leader of group " + groupId + " changed before it answered the read");

@@ -158,8 +158,10 @@ public final class Outbound {
             finishRequests(lane);
             lane.requests.add(request);
         }
-        // Sleep and Echo are not forwarded requests, so the router need not learn that they were dropped.
-        if (!(request instanceof HostRequest.Sleep || request instanceof HostRequest.Echo)) {
+        // These are not forwarded requests, so the router need not learn that they were dropped.
+        if (!(request instanceof HostRequest.Sleep
+                || request instanceof HostRequest.Echo
+                || request instanceof HostRequest.QueryCheck)) {
             lane.requestIds.addLong(request.requestId());
         }
         if (lane.requests.length() >= lane.sender.frameBytes()) {

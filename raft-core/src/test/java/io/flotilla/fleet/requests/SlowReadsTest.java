@@ -21,6 +21,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Group 1 is on h1 to h3, and led by h1. Its lookups take time. */
@@ -105,6 +106,40 @@ class SlowReadsTest {
         fleet.mute(1, 3);
 
         assertAnsweredByAnotherHost(reader.apply(LONG));
+    }
+
+    /** A full inbox or send queue drops frames in the same way: the connection stays, and so does the leader. */
+    @ParameterizedTest
+    @CsvSource({
+        "FOLLOWER, h2, h1, 1",
+        "FOLLOWER, h1, h2, 2",
+        "NON_MEMBER, h4, h1, 1",
+        "NON_MEMBER, h1, h4, 2",
+        "CLIENT_BEHIND_A_RELAY, h4, h1, 1",
+        "CLIENT_BEHIND_A_RELAY, h1, h4, 2"
+    })
+    void lostQueryOrAnswerIsRepeated(Caller caller, String from, String to, int runs) {
+        var reader = reader(caller);
+        fleet.stage.setLoss(from, to, 100);
+        var read = reader.apply(LONG);
+        fleet.stage.runFor(50);
+        fleet.stage.setLoss(from, to, 0);
+
+        assertThat(fleet.stage.runUntil(read::isDone, LEAVE_MS)).isTrue();
+        assertThat(read).isCompleted();
+        assertThat(lookups).hasSize(runs).containsOnly("h1");
+    }
+
+    /** Each delay lets the answer cross a check of the query at another point. */
+    @Test
+    void answerInTransitIsNotTakenForLost() {
+        var reader = reader(Caller.NON_MEMBER);
+        fleet.stage.setDelays(40);
+        for (leaderLookupMs = 2_000; leaderLookupMs < 2_600; leaderLookupMs += 30) {
+            lookups.clear();
+            fleet.await(reader.apply(LONG));
+            assertThat(lookups).containsExactly("h1");
+        }
     }
 
     @ParameterizedTest
