@@ -4,16 +4,24 @@ import io.flotilla.FlotillaException;
 import io.flotilla.request.HeldWakes;
 import io.flotilla.request.ReadRequest;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the state machine's lookup for reads whose index is applied, and completes them. */
 public final class LookupTask implements GroupWork {
+    /** A lookup that has run for this long no longer holds up the reads behind it. */
+    private static final long BLOCKED_NS = 200_000_000L;
+
     private final ReplicaHandle handle;
     private final List<ReadRequest> reads;
     private final Completions completions;
-    /** The first read that is not served yet. Other threads read it only as a sign of progress. */
-    private int next;
+    /** The first read that no thread has taken yet. */
+    private final AtomicInteger next = new AtomicInteger();
+    /** The value of {@link #next} that the step worker has last seen, and since when. */
+    private int seen;
+
+    private long seenNs;
 
     private volatile boolean done;
     /** Why the rest of the reads must fail; null while the replica serves reads. Owned by the step worker. */
@@ -45,7 +53,7 @@ public final class LookupTask implements GroupWork {
 
     @Override
     public long progress() {
-        return next;
+        return next.get();
     }
 
     @Override
@@ -61,13 +69,13 @@ public final class LookupTask implements GroupWork {
     boolean runWhile(BooleanSupplier hasTime) {
         boolean inTime = true;
         try {
-            for (; inTime && next < reads.size(); next++) {
-                ReadRequest read = reads.get(next);
-                if (read.isDone()) {
+            for (int at = next.get(); inTime && at < reads.size(); at = next.get()) {
+                ReadRequest read = reads.get(at);
+                if (!next.compareAndSet(at, at + 1) || read.isDone()) {
                     continue;
                 }
                 if (read.isForRemoteCaller()) {
-                    HeldWakes.hold(next < reads.size() - 1);
+                    HeldWakes.hold(at < reads.size() - 1);
                 } else {
                     HeldWakes.release(); // the caller's callback may run here
                 }
@@ -77,8 +85,24 @@ public final class LookupTask implements GroupWork {
         } finally {
             HeldWakes.release();
         }
-        done = next == reads.size();
+        done = next.get() == reads.size();
         return inTime;
+    }
+
+    /**
+     * Moves the reads that wait behind a slow lookup to a new task; null if there are none. The step worker calls it
+     * periodically, and only if lookups may overlap.
+     */
+    @Nullable
+    LookupTask takeBlockedReads(long nowNs) {
+        int taken = next.get();
+        if (taken == 0 || taken != seen) {
+            seen = taken;
+            seenNs = nowNs;
+        }
+        return nowNs - seenNs >= BLOCKED_NS && taken < reads.size() && next.compareAndSet(taken, reads.size())
+                ? new LookupTask(handle, List.copyOf(reads.subList(taken, reads.size())), completions)
+                : null;
     }
 
     private void serve(ReadRequest read) {
@@ -115,7 +139,7 @@ public final class LookupTask implements GroupWork {
         reads.forEach(read -> read.completeExceptionally(cause));
     }
 
-    /** Whether all reads were served. */
+    /** Whether all reads were served, or moved to another task. */
     boolean isDone() {
         return done;
     }

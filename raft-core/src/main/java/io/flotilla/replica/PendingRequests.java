@@ -399,6 +399,16 @@ final class PendingRequests {
         }
     }
 
+    /** No caller repeats a read that is only late, so the reads behind a slow lookup get another thread. */
+    private void passSlowLookups(long nowNs) {
+        for (LookupTask running : List.copyOf(lookups)) {
+            LookupTask rest = running.takeBlockedReads(nowNs);
+            if (rest != null) {
+                lookup(rest);
+            }
+        }
+    }
+
     /** Releases the memory of the applied proposals. If the task failed, fails its requests. */
     void onApplied(ApplyTask task, long nowNs) {
         for (int i = 0; i < task.batches.size(); i++) {
@@ -451,6 +461,7 @@ final class PendingRequests {
         }
         lookups.removeIf(LookupTask::isDone);
         lookups.forEach(lookup -> lookup.collectLate(nowNs, lateReads));
+        passSlowLookups(nowNs);
         reads.expire(nowNs, lateReads);
         indexedReads.expire(nowNs, lateReads);
         if (!lateReads.isEmpty()) {

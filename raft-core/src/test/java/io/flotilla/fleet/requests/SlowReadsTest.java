@@ -143,6 +143,22 @@ class SlowReadsTest {
     }
 
     @ParameterizedTest
+    @EnumSource(names = {"CLIENT", "NON_MEMBER", "LEADER"})
+    void readsPassAHungLookupOfTheirBatch(Caller caller) {
+        var reader = reader(caller);
+        leaderLookupMs = HOUR_MS;
+        List<CompletableFuture<?>> reads = new ArrayList<>();
+        IntStream.range(0, 20).forEach(any -> reads.add(reader.apply(LONG)));
+        fleet.until(() -> !lookups.isEmpty());
+        leaderLookupMs = 0;
+
+        fleet.stage.runFor(LEAVE_MS);
+
+        assertThat(reads).filteredOn(read -> !read.isDone()).hasSize(1);
+        assertThat(lookups).hasSize(20);
+    }
+
+    @ParameterizedTest
     @EnumSource
     void hungLookupIsRepeatedOnTheNextLeader(Caller caller) {
         var reader = reader(caller);
