@@ -40,7 +40,7 @@ class CostlyCallsTest {
             protected @Nullable String query(String query, PartitionReader partition) {
                 if (query.equals("work")) {
                     queries++;
-                    cluster.work(WORK_MS);
+                    cluster.work(new String(partition.key(), UTF_8).startsWith("large") ? 50 * WORK_MS : WORK_MS);
                 }
                 return super.query(query, partition);
             }
@@ -72,6 +72,24 @@ class CostlyCallsTest {
                 .hasSize(200)
                 .doesNotHaveDuplicates();
         assertThat(queries).isEqualTo(200);
+    }
+
+    /** The group of the large key has no other, so each of its answers begins with that key. */
+    @Test
+    void orderedSearchRunsEachQueryOnceWhileAnotherGroupCatchesUp() {
+        cluster.await(cluster.on("h1").resize(2, TIMEOUT));
+        List<ShardStatus.Group> groups = cluster.awaitSettled().groups();
+        List<String> keys = new ArrayList<>(keysOf(groups.get(0), "k", 200));
+        keys.addAll(keysOf(groups.get(1), "large", 1));
+        var client = client("web");
+        IntStream.range(0, keys.size())
+                .forEach(i -> cluster.await(propose(client, keys.get(i), "put a;sort t " + (1_000 + i))));
+
+        MatchPage<String> page = cluster.await(client.search("t").limit(1_000).run("work"));
+
+        assertThat(queries).isEqualTo(keys.size());
+        assertThat(page.matches()).extracting(MatchPage.Match::keyText).isEqualTo(keys);
+        assertThat(page.next()).isNull();
     }
 
     @ParameterizedTest
@@ -115,6 +133,14 @@ class CostlyCallsTest {
 
         assertThat(warnings("ops")).isEmpty();
         assertThat(slowKeys()).isEmpty();
+    }
+
+    private static List<String> keysOf(ShardStatus.Group group, String prefix, int count) {
+        return IntStream.iterate(0, i -> i + 1)
+                .mapToObj(i -> prefix + i)
+                .filter(key -> group.ranges().stream().anyMatch(range -> range.contains(key.getBytes(UTF_8))))
+                .limit(count)
+                .toList();
     }
 
     private TypedShards<Script, String, String> client(String name) {

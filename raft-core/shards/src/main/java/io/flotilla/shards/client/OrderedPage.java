@@ -11,27 +11,39 @@ import io.flotilla.shards.format.SearchAnswer;
 import io.flotilla.shards.format.SearchAnswer.Hit;
 import io.flotilla.shards.format.SearchQuery;
 import io.flotilla.shards.format.SortPositions;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fills one page of an ordered search, in rounds that each ask all groups at once. Thread safe.
+ * Fills one page of an ordered search. It asks all groups at once, and then each from the position that it has reached,
+ * so that no key's query runs twice for one page. Thread safe, and its lock is never held during a call.
  *
- * <p><b>No gap and no repetition.</b> A round splits the hashes into disjoint parts. A group answers for those hashes
- * of its part that it owns in its snapshot, and the round asks again for the others. So each key is in exactly one
- * answer, also during moves. The round then keeps the results up to the lowest position that any group has reached.
+ * <p><b>No gap and no repetition.</b> The parts are disjoint, and at first cover all keys. A group answers for those
+ * hashes of a part that it owns in its snapshot, up to some position. New parts cover the other hashes and the later
+ * positions. So each key is in exactly one answer, also during moves. The end of the page only moves back, and the page
+ * is complete when no part begins before it.
  */
 final class OrderedPage {
     private static final int MAX_IN_FLIGHT = 64;
+
+    /**
+     * The keys with these hashes that follow a position.
+     *
+     * @param after null for the start of the page
+     * @param sinceMs when the request began that has left this part over
+     */
+    @SuppressWarnings("ArrayRecordComponent") // the parts are disjoint, so each equals only itself
+    private record Part(Ranges hashes, byte @Nullable [] after, long sinceMs) {}
+
+    private record Request(Part part, int limit) {}
 
     private final Finder.Route route;
     private final Poll poll;
@@ -39,12 +51,14 @@ final class OrderedPage {
     private final Comparator<byte[]> order;
     private final CompletableFuture<MatchPage<byte[]>> result = new CompletableFuture<>();
 
-    // The results of the completed rounds, which run one after another.
+    // Guarded by this.
+    /** The results up to {@link #end}, in order. */
     private final List<Hit> hits = new ArrayList<>();
-    private long bytes;
 
-    /** The last position that the page covers; null before the first round has ended. */
-    private byte @Nullable [] covered;
+    private final List<Part> waiting = new ArrayList<>();
+    private final List<Part> inFlight = new ArrayList<>();
+    /** The last position that the page may cover; null for the end of the search. */
+    private byte @Nullable [] end;
 
     private OrderedPage(Finder.Route route, Poll poll, SearchQuery whole) {
         this.route = route;
@@ -57,33 +71,138 @@ final class OrderedPage {
     /** The {@code next} of the page is the last position that it covers. */
     static CompletableFuture<MatchPage<byte[]>> fill(Finder.Route route, Poll poll, SearchQuery query) {
         OrderedPage page = new OrderedPage(route, poll, query);
-        page.new Round(query).ask(query.hashes());
+        page.waiting.addAll(page.split(query.hashes(), null, poll.scheduler().nowMs()));
+        page.advance();
         return page.result;
     }
 
-    private void onRound(Round round) {
-        hits.addAll(round.first);
-        bytes += round.first.stream().mapToLong(Hit::size).sum();
-        covered = round.reached;
-        if (covered == null
-                || hits.size() >= whole.find().limit()
-                || bytes >= Finder.PAGE_BYTES
-                || poll.isTooShortAfter(round.startMs)) {
-            end();
-        } else {
-            new Round(whole.after(covered)).ask(whole.hashes());
+    /** Splits hashes by their likely owners. */
+    private List<Part> split(Ranges hashes, byte @Nullable [] after, long sinceMs) {
+        Ranges owners = route.likelyOwners().get();
+        Map<Long, Ranges> parts = new TreeMap<>();
+        for (ShardStatus.Range range : hashes.of(Ranges.IN)) {
+            for (long from = range.from(); from < range.to(); from = owners.endOf(from)) {
+                long owner = owners.at(from);
+                parts.put(
+                        owner,
+                        parts.getOrDefault(owner, Ranges.EMPTY)
+                                .with(from, Math.min(range.to(), owners.endOf(from)), Ranges.IN));
+            }
+        }
+        return parts.values().stream()
+                .map(each -> new Part(each, after, sinceMs))
+                .toList();
+    }
+
+    private void advance() {
+        for (Request next = takeWaiting(); next != null; next = takeWaiting()) {
+            send(next.part, next.limit);
+        }
+        MatchPage<byte[]> page = pageIfComplete();
+        if (page != null) {
+            result.complete(page);
         }
     }
 
-    private void onFailure(Throwable failure) {
-        if (covered != null && Failures.isUnanswered(failure)) {
-            end(); // the next call reports the failure, if it lasts
-        } else {
-            result.completeExceptionally(Failures.cause(failure));
+    /** No part continues until all hashes have their first answer, because those usually fill the page. */
+    private synchronized @Nullable Request takeWaiting() {
+        while (!result.isDone() && inFlight.size() < MAX_IN_FLIGHT && !waiting.isEmpty()) {
+            Part part = waiting.stream()
+                    .filter(each -> each.after == null)
+                    .findFirst()
+                    .orElse(waiting.get(0));
+            byte[] after = part.after;
+            if (after != null && inFlight.stream().anyMatch(each -> each.after == null)) {
+                return null;
+            }
+            waiting.remove(part);
+            int limit = after == null ? whole.find().limit() : capacityAfter(after);
+            if (after == null || (limit > 0 && !poll.isTooShortAfter(part.sinceMs))) {
+                inFlight.add(part);
+                return new Request(part, limit);
+            }
+            endAt(after);
+        }
+        return null;
+    }
+
+    private void send(Part part, int limit) {
+        long startMs = poll.scheduler().nowMs();
+        long hash = part.hashes.of(Ranges.IN).get(0).from();
+        SearchQuery rest = part.after == null ? whole : whole.after(part.after);
+        byte[] request = new SearchQuery(
+                        rest.find().continueAt(hash, limit), part.hashes, rest.low(), rest.high(), rest.descending())
+                .encode();
+        var unused = route.sender()
+                .send(hash, request, false, poll.left().toMillis())
+                .thenAccept(
+                        answer -> onAnswer(part, SearchAnswer.decode(Objects.requireNonNull(answer.data())), startMs))
+                .whenComplete((done, failure) -> {
+                    if (failure != null && part.after != null) {
+                        endAt(part.after); // the next call reports the failure, if it lasts
+                    } else if (failure != null) {
+                        result.completeExceptionally(Failures.cause(failure));
+                    }
+                    advance();
+                });
+    }
+
+    private void onAnswer(Part part, SearchAnswer answer, long startMs) {
+        Ranges unserved =
+                part.hashes.merge(answer.served(), (wanted, served) -> served == Ranges.IN ? Ranges.NONE : wanted);
+        List<Part> rest = new ArrayList<>(split(unserved, part.after, startMs));
+        if (answer.reached().length > 0) {
+            rest.addAll(split(answer.served(), answer.reached(), startMs));
+        }
+        synchronized (this) {
+            if (inFlight.remove(part)) {
+                waiting.addAll(rest);
+                hits.addAll(answer.hits());
+                hits.sort(Comparator.comparing(Hit::position, order));
+                cutToPage();
+            }
         }
     }
 
-    private void end() {
+    /** Keeps only the results that fit into the page, so that the answers of many groups are never all on the heap. */
+    private void cutToPage() {
+        long bytes = 0;
+        for (int kept = 1; kept < hits.size(); kept++) {
+            bytes += hits.get(kept - 1).size();
+            if (kept == whole.find().limit() || bytes >= Finder.PAGE_BYTES) {
+                endAt(hits.get(kept - 1).position());
+                return;
+            }
+        }
+        if (end != null) {
+            endAt(end);
+        }
+    }
+
+    /** The number of results that the page can still take after a position. */
+    private int capacityAfter(byte[] position) {
+        List<Hit> before = hits.stream()
+                .takeWhile(hit -> order.compare(hit.position(), position) <= 0)
+                .toList();
+        return before.stream().mapToLong(Hit::size).sum() >= Finder.PAGE_BYTES
+                ? 0
+                : whole.find().limit() - before.size();
+    }
+
+    /** Lets the page end at this position at the latest, and drops the results and parts beyond its end. */
+    private synchronized void endAt(byte[] position) {
+        byte[] last = end != null && order.compare(end, position) < 0 ? end : position;
+        end = last;
+        hits.removeIf(hit -> order.compare(hit.position(), last) > 0);
+        Predicate<Part> isBeyond = part -> part.after != null && order.compare(part.after, last) >= 0;
+        waiting.removeIf(isBeyond);
+        inFlight.removeIf(isBeyond);
+    }
+
+    private synchronized @Nullable MatchPage<byte[]> pageIfComplete() {
+        if (result.isDone() || !waiting.isEmpty() || !inFlight.isEmpty()) {
+            return null;
+        }
         List<MatchPage.Match<byte[]>> matches = new ArrayList<>();
         List<MatchPage.Failure> failures = new ArrayList<>();
         for (Hit hit : hits) {
@@ -94,124 +213,6 @@ final class OrderedPage {
                 matches.add(new MatchPage.Match<>(key, hit.data()));
             }
         }
-        result.complete(new MatchPage<>(matches, covered, failures));
-    }
-
-    /** One answer for each hash. Its lock is never held during a call. */
-    private final class Round {
-        final long startMs = poll.scheduler().nowMs();
-
-        /** The results up to {@link #reached}, in order. */
-        final List<Hit> first = new ArrayList<>();
-
-        /** The position up to which the answers so far are complete and fit into the page; null for the end. */
-        byte @Nullable [] reached;
-
-        private final SearchQuery query;
-        private final int limit = whole.find().limit() - hits.size();
-        private final Deque<Ranges> waiting = new ArrayDeque<>();
-        private int inFlight;
-        private boolean ended;
-
-        Round(SearchQuery query) {
-            this.query = query;
-        }
-
-        void ask(Ranges hashes) {
-            List<Ranges> parts = split(hashes);
-            synchronized (this) {
-                waiting.addAll(parts);
-            }
-            sendWaiting();
-        }
-
-        /** Splits hashes by their likely owners. */
-        private List<Ranges> split(Ranges hashes) {
-            Ranges owners = route.likelyOwners().get();
-            Map<Long, Ranges> parts = new TreeMap<>();
-            for (ShardStatus.Range range : hashes.of(Ranges.IN)) {
-                for (long from = range.from(); from < range.to(); from = owners.endOf(from)) {
-                    long owner = owners.at(from);
-                    parts.put(
-                            owner,
-                            parts.getOrDefault(owner, Ranges.EMPTY)
-                                    .with(from, Math.min(range.to(), owners.endOf(from)), Ranges.IN));
-                }
-            }
-            return List.copyOf(parts.values());
-        }
-
-        private void sendWaiting() {
-            for (Ranges next = takeWaiting(); next != null; next = takeWaiting()) {
-                send(next);
-            }
-        }
-
-        private synchronized @Nullable Ranges takeWaiting() {
-            if (ended || inFlight >= MAX_IN_FLIGHT || waiting.isEmpty()) {
-                return null;
-            }
-            inFlight++;
-            return waiting.remove();
-        }
-
-        private void send(Ranges part) {
-            long hash = part.of(Ranges.IN).get(0).from();
-            byte[] request = new SearchQuery(
-                            query.find().continueAt(hash, limit), part, query.low(), query.high(), query.descending())
-                    .encode();
-            var unused = route.sender()
-                    .send(hash, request, false, poll.left().toMillis())
-                    .thenApply(answer -> add(part, SearchAnswer.decode(Objects.requireNonNull(answer.data()))))
-                    .whenComplete((isLast, failure) -> {
-                        if (failure == null && !isLast) {
-                            sendWaiting();
-                        } else if (!endOnce()) {
-                            return;
-                        } else if (failure == null) {
-                            onRound(this);
-                        } else {
-                            onFailure(failure);
-                        }
-                    });
-        }
-
-        private synchronized boolean endOnce() {
-            boolean isFirst = !ended;
-            ended = true;
-            return isFirst;
-        }
-
-        /** Returns whether all hashes have their answer. */
-        private boolean add(Ranges part, SearchAnswer answer) {
-            List<Ranges> rest =
-                    split(part.merge(answer.served(), (wanted, served) -> served == Ranges.IN ? Ranges.NONE : wanted));
-            synchronized (this) {
-                waiting.addAll(rest);
-                first.addAll(answer.hits());
-                first.sort(Comparator.comparing(Hit::position, order));
-                if (answer.reached().length > 0 && (reached == null || order.compare(answer.reached(), reached) < 0)) {
-                    reached = answer.reached();
-                }
-                byte[] last = reached;
-                first.removeIf(hit -> last != null && order.compare(hit.position(), last) > 0);
-                cutToPage();
-                return --inFlight == 0 && waiting.isEmpty();
-            }
-        }
-
-        /**
-         * Keeps only the results that fit into the page, so that the answers of many groups are never all on the heap.
-         */
-        private void cutToPage() {
-            long size = bytes;
-            for (int kept = 1; kept < first.size(); kept++) {
-                size += first.get(kept - 1).size();
-                if (kept == limit || size >= Finder.PAGE_BYTES) {
-                    reached = first.get(kept - 1).position();
-                    first.subList(kept, first.size()).clear();
-                }
-            }
-        }
+        return new MatchPage<>(matches, end, failures);
     }
 }
