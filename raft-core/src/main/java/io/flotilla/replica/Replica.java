@@ -3,7 +3,6 @@ package io.flotilla.replica;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.Handshake;
-import io.flotilla.codec.HostRequest;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Message;
@@ -501,20 +500,7 @@ public final class Replica extends Scheduled {
             }
         }
         for (int i = 0; i < update.messages.size(); i++) {
-            Message message = update.messages.get(i);
-            String host = hostOf(message.to());
-            if (message instanceof Message.Invite invite && raft.membership().isWitness(invite.to())) {
-                services.send(
-                        host,
-                        new HostRequest.WitnessInvite(
-                                0, key.groupId(), groupUid, 0, invite.from(), invite.to(), invite.store()));
-            } else if (!host.isEmpty()
-                    && !(message instanceof Message.Invite && !raft.membership().contains(message.to()))) {
-                if (message instanceof Message.ReplicateAck) {
-                    lag.beforeAcknowledgement(message.to());
-                }
-                services.send(host, isInstalling() ? markRestoring(message, host) : message);
-            }
+            OutgoingMessages.send(update.messages.get(i), this, lag, services);
         }
         if (update.write != null) {
             services.save(update.write);
@@ -552,13 +538,6 @@ public final class Replica extends Scheduled {
         } else if (raft.isDestroyed()) {
             destroy();
         }
-    }
-
-    /** Marks an acknowledgement as sent during a snapshot restore, if the leader's host supports that flag. */
-    private Message markRestoring(Message message, String host) {
-        return message instanceof Message.ReplicateAck ack && !services.lacksFeature(host, Handshake.RESTORING_ACKS)
-                ? ack.whileRestoring()
-                : message;
     }
 
     /** The group was destroyed: fails all callers and deletes this replica, even a quarantined one. */

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * Keeps commands out of a leader's log that would fill the state disks of its quorum. A committed command must be
  * applied, so a refusal is the only way to keep the group running. It affects only what enters the log.
  *
- * <p>Disks of one size never fill at quite the same time. So once a quorum is near its reserve, the fullest voter counts
- * too. It would otherwise {@linkplain SpacePause pause} before the deletions that free the other disks.
+ * <p>Disks of one size never fill at quite the same time. So once a quorum is near its reserve, the fullest voter
+ * counts too. It would otherwise {@linkplain SpacePause pause} before the deletions that free the other disks.
  */
 final class SpaceGate {
     /** The approximate disk overhead of a command, beyond its payload. */

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * fails only that snapshot.
  *
  * <p>If a full disk has made this instance unusable, throw an exception whose <em>cause</em> is a {@code
- * StorageFullException}. The quarantine then ends by itself: once the disk has room, a new instance opens the directory.
- * Its {@code open} must not rely on the pages of a failed sync.
+ * StorageFullException}. The quarantine then ends by itself: once the disk has room, a new instance opens the
+ * directory. Its {@code open} must not rely on the pages of a failed sync.
  *
  * @since 0.6
  */

@@ -5,8 +5,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Restarts the replicas that a full state disk has stopped, or has kept from starting, once that disk has room. Owned by
- * the recovery thread.
+ * Restarts the replicas that a full state disk has stopped, or has kept from starting, once that disk has room. Owned
+ * by the recovery thread.
  */
 final class SpaceRestarts {
     /** Longer than the period of the disk's measurements, so that the first restart does not rely on an old one. */

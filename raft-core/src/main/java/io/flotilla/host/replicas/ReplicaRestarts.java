@@ -78,7 +78,8 @@ public final class ReplicaRestarts {
     }
 
     /**
-     * Queues the restart of replicas that lack a working state machine, and can now open it; false if the queue is full.
+     * Queues the restart of replicas that lack a working state machine, and can now open it; false if the queue is
+     * full.
      */
     public boolean reopen(Collection<Long> groupIds) {
         StartQueue queue = new StartQueue(engine);

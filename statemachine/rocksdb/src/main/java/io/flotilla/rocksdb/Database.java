@@ -33,8 +33,8 @@ import org.rocksdb.Status;
  * One replica's RocksDB. It holds the {@link LastApplied} and the application's {@link Keys}. Its methods throw
  * RocksDB's errors as {@link Failures} translates them.
  *
- * <p>Writes go through the {@link RowCache} to RocksDB's WAL, and {@link #sync} syncs that. The engine may sync every few
- * seconds, so a flush for each sync would fill level 0 with tiny files.
+ * <p>Writes go through the {@link RowCache} to RocksDB's WAL, and {@link #sync} syncs that. The engine may sync every
+ * few seconds, so a flush for each sync would fill level 0 with tiny files.
  */
 final class Database implements AutoCloseable, Reclaimer.Owner {
     /** The memory of the memtable that accepts writes, and that of all unflushed ones. */

@@ -21,8 +21,8 @@ import java.util.concurrent.atomic.LongAdder;
 import org.HdrHistogram.Histogram;
 
 /**
- * A host process of {@link BusyBench}. It keeps one write outstanding in each group that it leads. It answers each line of
- * its input with a {@link Report}, and ends with its input.
+ * A host process of {@link BusyBench}. It keeps one write outstanding in each group that it leads. It answers each line
+ * of its input with a {@link Report}, and ends with its input.
  */
 public final class BusyHost {
     /** The request that moves this host's share of the leaders here. */
