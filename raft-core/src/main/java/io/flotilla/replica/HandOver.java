@@ -6,6 +6,7 @@ import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.raft.Serving;
 import io.flotilla.request.TransferRequest;
+import io.flotilla.snapshot.DiskReports;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiPredicate;
@@ -110,14 +111,20 @@ public final class HandOver {
     }
 
     /** See {@link Replica#successors}. */
-    static List<Long> successors(Replica leader, PeerStatus peers, boolean mustLeave, long nowNs) {
+    static List<Long> successors(Replica leader, ReplicaServices peers, boolean mustLeave, long nowNs) {
         Serving serving = leader.raft().serving();
         List<Long> all = serving.voters(nowNs).stream()
                 .filter(voter -> peers.acceptsLeaders(leader.hostOf(voter)))
                 .toList();
-        List<Long> sound =
-                all.stream().filter(voter -> !serving.isDamaged(voter)).toList();
+        List<Long> sound = all.stream()
+                .filter(voter -> !serving.isDamaged(voter) && !hasFullDisk(leader, peers, voter))
+                .toList();
         return sound.isEmpty() && mustLeave ? all : sound;
+    }
+
+    private static boolean hasFullDisk(Replica leader, ReplicaServices peers, long voter) {
+        DiskReports.Report disk = peers.diskReports().of(leader.hostOf(voter));
+        return disk != null && disk.isBelowFloor() && leader.handle().machine().directory() != null;
     }
 
     /** As {@link #start(Cause, Function, long)}, to the voter with the least lag among the best. */

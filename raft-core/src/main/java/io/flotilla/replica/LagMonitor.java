@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * has recovered. While either side knows of a lag, it stays awake and asks for the other's report, which repairs lost
  * ones.
  *
- * <p>A member reports a damaged state in the same way. A damaged leader hands over to a sound voter.
+ * <p>A member reports a damaged state in the same way. A leader with a damaged state or a full state disk hands
+ * over to a voter with neither.
  */
 final class LagMonitor {
     /**
@@ -125,11 +126,11 @@ final class LagMonitor {
         }
     }
 
-    /** Whether the state machine is stuck, restoring a snapshot, on a full disk, or far behind. */
+    /** Whether the state machine is stuck, restoring a snapshot, paused for space, or far behind. */
     boolean cannotServe() {
         return stuck
                 || replica.isInstalling()
-                || replica.isStateDiskFull()
+                || replica.awaitsSpace()
                 || (!witness
                         && lag.roundAgeNs(services.nowNs())
                                 >= Math.max(MIN_HAND_OVER_NS, 2 * replica.electionTimeoutNs()));
@@ -162,7 +163,7 @@ final class LagMonitor {
         publishState();
         if (leads()) {
             askMembers(protocolNowNs);
-            if (replica.isInstalling() || replica.isStateDiskFull()) {
+            if (replica.isInstalling()) {
                 replica.successors(protocolNowNs).forEach(member -> handOverIfDue(member, protocolNowNs));
             }
         } else if (raft.leaderId() != 0 && (reportedNs() == 0 ? reportedLag : tryAskLeader())) {
@@ -222,7 +223,7 @@ final class LagMonitor {
         if (!tryAsk()) {
             return;
         }
-        if (damaged) {
+        if (damaged || replica.isStateDiskFull()) {
             HandOver.successors(replica, services, false, protocolNowNs).forEach(replica.handOver()::request);
         }
         reportedLag = false;

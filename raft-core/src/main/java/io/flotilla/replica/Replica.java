@@ -304,7 +304,7 @@ public final class Replica extends Scheduled {
 
     /**
      * The voters that may be given this leader's leadership now, the best first. Every transfer chooses among them. A
-     * voter with a damaged state is only the last resort of a leader that cannot serve.
+     * voter with a damaged state or a full state disk is only the last resort of a leader that cannot serve.
      */
     public List<Long> successors(long nowNs) {
         return HandOver.successors(this, services, lag.cannotServe(), nowNs);
