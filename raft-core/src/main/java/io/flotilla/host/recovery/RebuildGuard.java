@@ -51,7 +51,8 @@ final class RebuildGuard {
         if (!verifier.isNeededFor(key)) {
             return checkMembers(key, groupUid, membership, noCopy);
         }
-        if (!failed && host.engine().snapshots().space().isStateDiskLow()) {
+        // A paused replica cannot apply deletes, so only a new copy may free its disk.
+        if (!failed && host.engine().snapshots().space().isStateDiskLow() && !host.isStateDiskFull(key)) {
             throw Deadline.notYet("the state's disk is low on space, so a new copy might not fit; free space");
         }
         return checkMembers(key, groupUid, membership, noCopy)

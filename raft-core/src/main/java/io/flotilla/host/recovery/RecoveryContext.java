@@ -9,8 +9,10 @@ import io.flotilla.host.replicas.Copies;
 import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.host.replicas.ReplicaLifecycle;
+import io.flotilla.model.ReplicaKey;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.statemachine.StateMachineKind;
+import io.flotilla.statemachine.directory.ReplicaDirectory;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +44,12 @@ public record RecoveryContext(
         ReplicaHandle handle = replicas.member(groupId);
         return (handle != null && handle.status().hasFailed())
                 || lifecycle.failures().hasFailedToOpen(groupId);
+    }
+
+    /** Whether the replica's state disk is so full that it applies no commands as a follower. */
+    boolean isStateDiskFull(ReplicaKey key) {
+        ReplicaDirectory directory = lifecycle.directories.find(key);
+        return directory != null && engine.snapshots().space().isStateDiskFull(directory.path());
     }
 
     boolean isDamaged(long groupId) {
