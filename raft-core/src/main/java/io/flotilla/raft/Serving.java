@@ -142,6 +142,11 @@ public final class Serving {
         return progress != null && isReplicating(progress, nowNs);
     }
 
+    /** Whether a member is this leader itself, or {@linkplain #isReplicating replicated} at the latest step. */
+    public boolean takesEntries(long member) {
+        return raft.replicas().positionOf(member) == raft.replicas().self() || isReplicating(member, raft.nowNs());
+    }
+
     private boolean isReplicating(Progress member, long nowNs) {
         return member.state() != Progress.State.SNAPSHOT && responds(member, nowNs);
     }
@@ -169,7 +174,7 @@ public final class Serving {
         boolean applies = false;
         for (int i = 0; i < counts.length; i++) {
             long id = replicas.idAt(i);
-            counts[i] = !members.contains(id) && (i == replicas.self() || isReplicating(id, raft.nowNs()));
+            counts[i] = !members.contains(id) && takesEntries(id);
             applies |= counts[i] && replicas.isVoter(i) && !replicas.isWitness(id);
         }
         return applies && Quorum.isQuorumActive(counts, replicas.incoming(), replicas.outgoing());

@@ -95,10 +95,14 @@ final class SpaceGate {
         return voters(report -> leftBytes(report) < report.keptBytes(use));
     }
 
-    /** A minority may use half of what a quorum keeps. A voter that has paused already gains nothing from a refusal. */
+    /**
+     * A minority may use half of what a quorum keeps. A voter that has paused or stopped gains nothing from a refusal.
+     * An open reserve is for deletes, without which no disk would get room.
+     */
     private boolean protectsMinority(ReserveUse use) {
-        return !voters(report -> leftBytes(report) < report.keptBytes(use) / 2 && !report.isBelowFloor())
-                        .isEmpty()
+        List<Long> nearlyPaused = voters(report ->
+                leftBytes(report) < report.keptBytes(use) / 2 && !report.isBelowFloor() && !report.isReserveOpen());
+        return nearlyPaused.stream().anyMatch(leader.serving()::takesEntries)
                 && !leader.serving()
                         .hasQuorumWithout(voters(report -> report.freeBytes() < NEAR_RESERVES * report.reserveBytes()));
     }

@@ -38,6 +38,10 @@ public final class DiskReports {
             return disk.reserveBytes();
         }
 
+        public boolean isReserveOpen() {
+            return disk.isReserveOpen();
+        }
+
         /** Whether the followers on that disk pause. */
         public boolean isBelowFloor() {
             return disk.freeBytes() < DiskUsage.floorOf(disk.reserveBytes());
