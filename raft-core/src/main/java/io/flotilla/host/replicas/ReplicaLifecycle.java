@@ -130,7 +130,7 @@ public final class ReplicaLifecycle {
         }
     }
 
-    private void awaitPredecessor(long groupId) {
+    void awaitPredecessor(long groupId) {
         CompletableFuture<@Nullable Void> stopped = slots.releasePredecessor(groupId);
         if (stopped == null) {
             return;

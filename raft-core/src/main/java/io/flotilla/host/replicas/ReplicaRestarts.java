@@ -94,10 +94,13 @@ public final class ReplicaRestarts {
             return;
         }
         try {
-            lifecycle.start(reopening.settings(), reopening.factory(), null, null, meter);
+            lifecycle.awaitPredecessor(groupId);
+            if (!reopening.entry().startCancelled) {
+                lifecycle.start(reopening.settings(), reopening.factory(), null, null, meter);
+            }
         } catch (FlotillaException e) {
             LOG.error("the replica of group {} cannot be restarted: {}", groupId, e.getMessage());
-            lifecycle.slots.onStartFailed(groupId, e);
+            lifecycle.slots.onReopeningFailed(reopening, e);
         }
     }
 }

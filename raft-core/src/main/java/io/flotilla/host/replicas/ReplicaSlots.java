@@ -46,7 +46,7 @@ public final class ReplicaSlots {
     record Join(Opening opening, GroupConfig settings) {}
 
     /** A replica that is started again without a call of the application. */
-    record Reopening(GroupConfig settings, StateMachineFactory factory) {}
+    record Reopening(ReplicaCatalog.Entry entry, GroupConfig settings, StateMachineFactory factory) {}
 
     /** Whether a recorded replica is stopped or was resumed, and its status if it runs in quarantine. */
     record Restart(boolean startable, @Nullable String quarantine) {}
@@ -384,16 +384,31 @@ public final class ReplicaSlots {
             ReplicaCatalog.Entry entry = catalog.get(groupId);
             if (slot == null && entry != null && !closed && failures.hasFailedToOpen(groupId)) {
                 StateMachineFactory factory = entry.failedFactory;
-                return factory == null ? null : new Reopening(entry.settings, factory);
+                return factory == null ? null : new Reopening(entry, entry.settings, factory);
             }
             if (slot == null
                     || handle == null
+                    || entry == null
                     || isCancelled(slot)
                     || !(handle.isOpenable() || handle.hasFailedForSpace())) {
                 return null;
             }
             slot.resumed = true;
-            return new Reopening(handle.config(), slot.factory);
+            return new Reopening(entry, handle.config(), slot.factory);
+        }
+    }
+
+    /** Keeps a replica among the failed ones, even while its predecessor is still closing, unless it was stopped. */
+    void onReopeningFailed(Reopening reopening, Throwable cause) {
+        long groupId = reopening.settings.groupId();
+        synchronized (lock) {
+            ReplicaSlot slot = slots.get(groupId);
+            if ((slot == null || slot.state() == State.STOPPING)
+                    && catalog.get(groupId) == reopening.entry
+                    && !reopening.entry.startCancelled) {
+                reopening.entry.failedFactory = reopening.factory;
+                failures.onOpenFailed(groupId, String.valueOf(cause.getMessage()));
+            }
         }
     }
 
@@ -435,7 +450,7 @@ public final class ReplicaSlots {
             requireOpen();
             ReplicaSlot slot = slots.get(groupId);
             ReplicaCatalog.Entry entry = catalog.get(groupId);
-            boolean awaitsStart = slot == null && entry != null && !entry.leftStopped;
+            boolean awaitsStart = (slot == null || slot.resumed) && entry != null && !entry.leftStopped;
             setLeftStopped(groupId, true);
             ReplicaHandle handle = replicas.remove(groupId);
             failures.clear(groupId);
