@@ -85,8 +85,8 @@ final class Garbage {
     }
 
     /**
-     * Requests the ranges of which garbage is half, and that earn all the compactions that they cause: those of
-     * the files above them, and those that follow the flush. Call periodically.
+     * Requests the ranges of which garbage is half, and that earn all the compactions that they cause: each those of
+     * the files above it, and together those that follow their one flush. Call periodically.
      */
     void requestWorthwhile(Supplier<Levels> files, long memtableBytes) {
         boolean hurried = beginPeriod();
@@ -94,12 +94,20 @@ final class Garbage {
             return;
         }
         Levels levels = files.get();
-        for (Span range : wideRanges()) { // their rows may be in no file yet
-            requestIfWorthwhile(range, levels, 0, memtableBytes, hurried);
-        }
+        List<Span> ranges = wideRanges(); // their rows may be in no file yet
+        ranges.removeIf(range -> !isWorthwhile(range, levels, 0, memtableBytes, hurried));
         for (int level = 0; level < levels.count(); level++) {
             for (Table table : levels.at(level)) {
-                requestIfWorthwhile(table.span(), levels, level, 0, hurried);
+                if (isWorthwhile(table.span(), levels, level, 0, hurried)) {
+                    ranges.add(table.span());
+                }
+            }
+        }
+        if (readPerFreed(hurried) * bytesInAny(ranges) >= levels.bytesAfterFlush()) {
+            for (Span range : ranges) {
+                if (bytesIn(range) >= MIN_BYTES) { // an earlier request may have taken its garbage
+                    request(range);
+                }
             }
         }
     }
@@ -121,13 +129,21 @@ final class Garbage {
         return ranges;
     }
 
-    private void requestIfWorthwhile(Span range, Levels levels, int level, long memtableBytes, boolean hurried) {
+    private boolean isWorthwhile(Span range, Levels levels, int level, long memtableBytes, boolean hurried) {
         long freed = bytesIn(range);
-        if (freed >= MIN_BYTES
+        return freed >= MIN_BYTES
                 && (hurried ? URGENT_READ_PER_FREED : 2) * freed >= levels.bytesFrom(level, range) + memtableBytes
-                && (hurried ? URGENT_READ_PER_FREED : MAX_READ_PER_FREED) * freed >= levels.bytesToReclaim(range)) {
-            request(range);
-        }
+                && readPerFreed(hurried) * freed >= levels.bytesFrom(0, range);
+    }
+
+    private static int readPerFreed(boolean hurried) {
+        return hurried ? URGENT_READ_PER_FREED : MAX_READ_PER_FREED;
+    }
+
+    private synchronized long bytesInAny(List<Span> ranges) {
+        Map<byte[], Span> found = new TreeMap<>(spans.comparator());
+        ranges.forEach(range -> found.putAll(within(range)));
+        return sum(found.values());
     }
 
     /** Asks for a compaction, whatever it frees. It takes over the garbage that begins in the range. */

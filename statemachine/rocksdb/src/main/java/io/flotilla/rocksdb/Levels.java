@@ -18,6 +18,9 @@ final class Levels {
     /** RocksDB ends a file only after a block. A file with at most this many keys can be split into single keys. */
     private static final long FEW_KEYS = 1024;
 
+    /** The size of the level into which RocksDB compacts level 0, in files, as in its defaults. */
+    static final int BASE_LEVEL_FILES = 4;
+
     private static final long TINY_BYTES = 8 << 10;
     private static final int MANY_TINY_FILES = 8;
 
@@ -91,12 +94,12 @@ final class Levels {
     }
 
     /**
-     * What a flush and the compaction of the range read, with the compactions that follow. A flushed file usually spans
-     * all keys. Once it has left level 0, RocksDB merges it with the whole next level.
+     * What the compactions after a flush read. A flushed file usually spans all keys, so RocksDB merges it with the
+     * whole base level. Above a larger level, it begins a new one.
      */
-    long bytesToReclaim(Span range) {
+    long bytesAfterFlush() {
         int next = levelBelow(0);
-        return sum(at(0)) + (next == 0 ? 0 : sum(at(next))) + bytesFrom(next + 1, range);
+        return sum(at(0)) + (next == 0 ? 0 : Math.min(sum(at(next)), BASE_LEVEL_FILES * fileBytes));
     }
 
     /** The highest step that fits into the room, or else the smallest; null if the goal is reached. */

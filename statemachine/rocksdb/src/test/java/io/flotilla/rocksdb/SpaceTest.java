@@ -12,6 +12,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.RateLimiter;
 import org.rocksdb.Statistics;
@@ -34,6 +35,27 @@ class SpaceTest extends Replicas {
         stores.reclaim();
         assertThat(stores.metric(RocksDbMetric.DISK_BYTES)).isLessThan(500_000);
         assertThat(replica.count()).isEqualTo(4_900);
+    }
+
+    /** The new rows stay in level 0, and no single file of deleted rows earns their compaction. */
+    @ParameterizedTest
+    @CsvSource({"0, 45", "200, 120"})
+    void deletesFreeTheirFilesInAMuchLargerLevel(int newRows, int deleted) throws Exception {
+        RocksDbStores stores =
+                stores(options -> options.setTargetFileSizeBase(2 << 20).setLevel0FileNumCompactionTrigger(20));
+        Replica first = open(stores, "a");
+        first.fill(1_000, 1_600, LARGE);
+        first.update(store -> store.reclaim(key(0), null));
+        stores.reclaim();
+        first.fill(0, newRows, LARGE);
+        Replica replica = reopen(stores, first);
+        double before = stores.metric(RocksDbMetric.DISK_BYTES);
+
+        replica.update(store -> store.deleteRange(key(1_200), null, deleted));
+        replica.adapter.sync();
+        stores.reclaim();
+
+        assertThat(before - stores.metric(RocksDbMetric.DISK_BYTES)).isGreaterThan(deleted / 3.0 * LARGE);
     }
 
     @Test
