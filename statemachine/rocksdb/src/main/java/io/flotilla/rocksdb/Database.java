@@ -265,6 +265,13 @@ final class Database implements AutoCloseable, Reclaimer.Owner {
         return property("rocksdb.total-sst-files-size") + property("rocksdb.total-blob-file-size");
     }
 
+    /** The number of table files; 0 once the database is closing. Thread safe. */
+    int tableCount() {
+        int[] count = {0};
+        whileOpen(() -> count[0] = (int) db.getColumnFamilyMetaData().fileCount());
+        return count[0];
+    }
+
     /** Whether a write would now wait for a flush or a compaction. Thread safe. */
     boolean isStalled() {
         return property("rocksdb.is-write-stopped") > 0;

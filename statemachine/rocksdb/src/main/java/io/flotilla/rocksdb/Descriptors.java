@@ -4,7 +4,9 @@ import com.sun.management.UnixOperatingSystemMXBean;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * Refuses to open a database before the process runs out of file descriptors, which would fail the flushes of all
@@ -24,41 +26,52 @@ final class Descriptors {
 
     private final LongSupplier limit;
     private final LongSupplier open;
+    private final Supplier<int[]> tableCounts;
     private long countedNs;
 
     /** How many descriptors may be taken before the next count. */
     private long credit;
 
-    /** Each supplier returns a negative number if it does not know. */
-    Descriptors(LongSupplier limit, LongSupplier open) {
+    /**
+     * {@code limit} and {@code open} return a negative number if they do not know.
+     *
+     * @param tableCounts the number of table files of each open database
+     */
+    Descriptors(LongSupplier limit, LongSupplier open, Supplier<int[]> tableCounts) {
+        this.tableCounts = tableCounts;
         this.limit = limit;
         this.open = open;
     }
 
-    static Descriptors ofProcess() {
+    static Descriptors ofProcess(Supplier<int[]> tableCounts) {
         if (ModuleLayer.boot().findModule("jdk.management").isPresent()
                 && ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
-            return new Descriptors(system::getMaxFileDescriptorCount, system::getOpenFileDescriptorCount);
+            return new Descriptors(system::getMaxFileDescriptorCount, system::getOpenFileDescriptorCount, tableCounts);
         }
-        return new Descriptors(() -> -1, () -> -1);
+        return new Descriptors(() -> -1, () -> -1, tableCounts);
     }
 
     /**
      * Call before a database is opened. A new one must also leave the others room for their first tables. One that has
      * data need not, because a host must be able to open again all that it has run.
      *
-     * @param databases how many are open
      * @throws IOException if the descriptors do not suffice
      */
-    synchronized void require(Path directory, boolean isNew, int databases) throws IOException {
+    synchronized void require(Path directory, boolean isNew) throws IOException {
         long nowNs = System.nanoTime();
         if (credit < PER_DATABASE + FOR_TABLES || nowNs - countedNs > RECOUNT_NS) {
             long max = limit.getAsLong();
             long used = open.getAsLong();
-            long kept = SPARE + PER_DATABASE + (long) FOR_TABLES * databases;
+            int[] tables = tableCounts.get();
+            long kept = SPARE
+                    + PER_DATABASE
+                    + Arrays.stream(tables)
+                            .mapToLong(count -> Math.max(0, FOR_TABLES - count))
+                            .sum();
             if (max >= 0 && used >= 0 && max - used < (isNew ? kept : SPARE + PER_DATABASE)) {
                 throw new IOException("cannot open the RocksDB database in " + directory + ": the process uses " + used
-                        + " of its " + max + " file descriptors, and has " + databases + " databases, which need about "
+                        + " of its " + max + " file descriptors, and has " + tables.length
+                        + " databases, which need about "
                         + PER_DATABASE + " each; raise the limit (ulimit -n, or LimitNOFILE), or add a host");
             }
             countedNs = nowNs;

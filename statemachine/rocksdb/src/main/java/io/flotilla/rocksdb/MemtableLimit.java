@@ -90,10 +90,6 @@ final class MemtableLimit {
         return shares.stream().map(share -> share.database).toList();
     }
 
-    int count() {
-        return shares.size();
-    }
-
     long waitedNs() {
         return waitedNs.sum();
     }

@@ -63,7 +63,8 @@ public final class RocksDbStores implements AutoCloseable {
     private final Statistics statistics;
     private final Supplier<Disk> disk;
     private final SpaceWatch spaceWatch;
-    private final Descriptors descriptors = Descriptors.ofProcess();
+    private final Descriptors descriptors = Descriptors.ofProcess(() ->
+            memtableLimit().databases().stream().mapToInt(Database::tableCount).toArray());
     private boolean closed;
 
     /**
@@ -231,7 +232,7 @@ public final class RocksDbStores implements AutoCloseable {
 
     /** See {@link Descriptors#require}. */
     void requireDescriptors(Path directory) throws IOException {
-        descriptors.require(directory, !new DatabaseFiles(directory).holdDatabase(), memtableLimit.count());
+        descriptors.require(directory, !new DatabaseFiles(directory).holdDatabase());
     }
 
     /** The caller closes the options after its database. */
@@ -266,7 +267,7 @@ public final class RocksDbStores implements AutoCloseable {
                 .setWriteBufferManager(memtables)
                 .setWriteBufferSize(Math.min(Math.min(MAX_MEMTABLE_BYTES, memoryBytes / 4), size.maxMemtableBytes()))
                 .setTargetFileSizeBase(tableBytes)
-                .setMaxBytesForLevelBase(4 * tableBytes) // as in RocksDB's defaults
+                .setMaxBytesForLevelBase(Levels.BASE_LEVEL_FILES * tableBytes)
                 .setArenaBlockSize(ARENA_BLOCK_BYTES)
                 .setCompressionType(CompressionType.LZ4_COMPRESSION)
                 .setMaxBackgroundJobs(backgroundJobs(Runtime.getRuntime().availableProcessors()))

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class DescriptorsTest {
@@ -14,15 +15,21 @@ class DescriptorsTest {
     private long used = 100;
     private int counts;
     private int databases;
-    private final Descriptors descriptors = new Descriptors(() -> LIMIT, () -> {
-        counts++;
-        return used;
-    });
+    private int tablesOfEach;
+    private final Descriptors descriptors = new Descriptors(
+            () -> LIMIT,
+            () -> {
+                counts++;
+                return used;
+            },
+            () -> IntStream.range(0, databases)
+                    .map(database -> this.tablesOfEach)
+                    .toArray());
 
     private Throwable openUntilRefused(boolean isNew, int descriptorsOfEach) {
         return catchThrowable(() -> {
             for (; used < 2 * LIMIT; databases++, used += descriptorsOfEach) {
-                descriptors.require(DIRECTORY, isNew, databases);
+                descriptors.require(DIRECTORY, isNew);
             }
         });
     }
@@ -36,6 +43,19 @@ class DescriptorsTest {
         assertThat(counts).isLessThan(databases / 4);
     }
 
+    /** A rebuild deletes a database before it creates one. */
+    @Test
+    void databaseCanBeReplacedOnceAllHaveTheirTables() {
+        assertThat(openUntilRefused(true, 5)).isNotNull();
+        int admitted = databases;
+        tablesOfEach = 3;
+        used += 3L * databases - 8;
+        databases--;
+
+        assertThat(openUntilRefused(true, 8)).isNotNull();
+        assertThat(databases).isEqualTo(admitted);
+    }
+
     @Test
     void existingDatabasesOpenUntilFewDescriptorsAreLeft() {
         assertThat(openUntilRefused(false, 7)).isInstanceOf(IOException.class);
@@ -44,7 +64,8 @@ class DescriptorsTest {
 
     @Test
     void unknownLimitRefusesNothing() {
-        assertThat(catchThrowable(() -> new Descriptors(() -> -1, () -> -1).require(DIRECTORY, true, 10_000)))
+        assertThat(catchThrowable(
+                        () -> new Descriptors(() -> -1, () -> -1, () -> new int[10_000]).require(DIRECTORY, true)))
                 .isNull();
     }
 }
