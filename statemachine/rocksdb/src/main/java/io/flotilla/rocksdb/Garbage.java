@@ -68,19 +68,31 @@ final class Garbage {
         urgent = true;
     }
 
-    /** Requests the ranges that have earned their compaction, and all that follows from it. Call periodically. */
+    /**
+     * Requests the ranges that have earned all the compactions that they cause: each those of its own files and the
+     * files above them, and together those that follow their one flush. Call periodically.
+     */
     void requestWorthwhile(Supplier<Levels> files, long memtableBytes) {
         boolean hurried = beginPeriod();
         if (bytesIn(Span.ALL) < MIN_BYTES) {
             return;
         }
         Levels levels = files.get();
-        for (Span range : wideRanges()) { // their rows may be in no file yet
-            requestIfWorthwhile(range, levels, 0, memtableBytes, hurried);
-        }
+        List<Span> ranges = wideRanges(); // their rows may be in no file yet
+        ranges.removeIf(range -> !isWorthwhile(range, levels, 0, memtableBytes, hurried));
         for (int level = 0; level < levels.count(); level++) {
             for (Table table : levels.at(level)) {
-                requestIfWorthwhile(table.span(), levels, level, 0, hurried);
+                if (isWorthwhile(table.span(), levels, level, 0, hurried)) {
+                    ranges.add(table.span());
+                }
+            }
+        }
+        if (skipped.bytesInAny(ranges) + readPerFreed(hurried) * hidden.bytesInAny(ranges)
+                >= levels.bytesAfterFlush()) {
+            for (Span range : ranges) {
+                if (bytesIn(range) >= MIN_BYTES) { // an earlier request may have taken its garbage
+                    request(range);
+                }
             }
         }
     }
@@ -104,15 +116,16 @@ final class Garbage {
     }
 
     /** Lost time is worth only itself. Space is worth more, where it is half of its own files. */
-    private void requestIfWorthwhile(Span range, Levels levels, int level, long memtableBytes, boolean hurried) {
-        long lost = skipped.bytesIn(range);
+    private boolean isWorthwhile(Span range, Levels levels, int level, long memtableBytes, boolean hurried) {
         long freed = hidden.bytesIn(range);
         boolean freesMuch = freed >= MIN_BYTES
                 && (hurried ? URGENT_READ_PER_FREED : 2) * freed >= levels.bytesFrom(level, range) + memtableBytes;
-        long earned = lost + (freesMuch ? (hurried ? URGENT_READ_PER_FREED : MAX_READ_PER_FREED) * freed : 0);
-        if (earned >= MIN_BYTES && earned >= levels.bytesToReclaim(range)) {
-            request(range);
-        }
+        long earned = skipped.bytesIn(range) + (freesMuch ? readPerFreed(hurried) * freed : 0);
+        return earned >= MIN_BYTES && earned >= levels.bytesFrom(0, range);
+    }
+
+    private static int readPerFreed(boolean hurried) {
+        return hurried ? URGENT_READ_PER_FREED : MAX_READ_PER_FREED;
     }
 
     /** Asks for a compaction, whatever it frees. It takes over the garbage that begins in the range. */

@@ -41,6 +41,13 @@ final class Spans {
         return sum(within(range).values());
     }
 
+    /** As {@link #bytesIn}, for ranges that may overlap. */
+    synchronized long bytesInAny(List<Span> ranges) {
+        Map<byte[], Span> found = new TreeMap<>(spans.comparator());
+        ranges.forEach(range -> found.putAll(within(range)));
+        return sum(found.values());
+    }
+
     /** Removes the spans that begin in the range, and returns the range extended by them. */
     synchronized Span take(Span range) {
         Span all = within(range).values().stream().reduce(range, Span::plus);
