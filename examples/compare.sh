@@ -71,7 +71,7 @@ unfit() {
   esac
   case $system in
     flotilla | default | production) ;;
-    rocksdb) [[ $4 = busy-* && $groups -le 2000 ]] || echo "$other_kind" ;;
+    rocksdb) [[ $4 = busy-* && $groups -le 500 ]] || echo "$other_kind" ;;
     jraft | ratis) [ "$groups" -lt 500 ] || echo "cannot start that many groups on a machine of this size" ;;
     aeron) [ "$groups:$workload" = 1:write ] || echo "$other_kind" ;;
     pebble | tan)

@@ -227,8 +227,9 @@ class QueueStressTest extends ScriptedCluster {
         }
         assertThat(status().warnings().toString()).contains("s overdue");
         assertThat(backlog())
-                .isNotEmpty()
-                .allMatch(item -> item.kind() == ShardItem.Kind.TIMER && Arrays.equals(item.key(), bytes("tenant")));
+                .allMatch(item -> Arrays.equals(item.key(), bytes("tenant")))
+                .extracting(ShardItem::kind)
+                .containsOnly(ShardItem.Kind.TIMER, ShardItem.Kind.SLOW);
 
         run("sleeper", "timer slow 1");
         cluster.stage.runFor(15_000);

@@ -129,7 +129,7 @@ class KvNodeTest {
         }
     }
 
-    /** The first node is configured as the only member, and serves until another initial member connects. */
+    /** The first node is configured as the only member, and keeps serving when another initial member connects. */
     @Test
     void conflictingInitialMembersAreReportedByReadiness(@TempDir Path other) throws Exception {
         String members = "a=127.0.0.1:" + raftPort + ",b=127.0.0.1:"
@@ -139,10 +139,11 @@ class KvNodeTest {
             KvConfig both = KvConfigReader.read(
                     List.of("--host.id=b", "--members=" + members, "--data.dir=" + other, "--http.port=0"));
             try (KvNode second = KvNode.start(both)) {
-                Awaitility.await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> {
-                    assertThat(send(alone, "GET", "/readyz")).contains("{1=a, 2=b} where this host has {1=a}");
-                    assertThat(send(second, "GET", "/readyz")).contains("{1=a} where this host has {1=a, 2=b}");
-                });
+                Awaitility.await()
+                        .atMost(Duration.ofSeconds(30))
+                        .untilAsserted(() -> assertThat(send(second, "GET", "/readyz"))
+                                .contains("503", "3 of 3 groups", "POST /raft/join"));
+                awaitReady(alone);
             }
         }
     }
