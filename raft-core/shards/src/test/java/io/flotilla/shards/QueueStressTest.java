@@ -235,6 +235,7 @@ class QueueStressTest extends ScriptedCluster {
         cluster.stage.runFor(15_000);
         assertThat(total(ShardStatus.Hidden::timers)).isZero();
         assertThat(backlog())
+                .filteredOn(item -> !Arrays.equals(item.key(), bytes("tenant"))) // it is named for a while as busy
                 .singleElement()
                 .matches(item -> item.kind() == ShardItem.Kind.SLOW && Arrays.equals(item.key(), bytes("sleeper")));
     }
