@@ -45,13 +45,17 @@ final class Garbage {
         this.unknown = hasEarlierFiles;
     }
 
-    /** For how many tombstones the next one stands; 0 if it need not be measured. */
+    /** For how many tombstones the next deletion stands; 0 if it need not be measured. */
     synchronized int nextWeight() {
         if (tombstones < MEASURED) {
-            tombstones++;
             return 1;
         }
         return ThreadLocalRandom.current().nextInt(SAMPLE) == 0 ? SAMPLE : 0;
+    }
+
+    /** Counts a measured deletion that needs a tombstone. The others cost nothing, because their read saves one. */
+    synchronized void countTombstone() {
+        tombstones++;
     }
 
     /** Records that a scan has passed this many tombstones between two keys. */
@@ -59,6 +63,7 @@ final class Garbage {
         skipped.add(new Span(low, high, keys * BYTES_PER_SKIPPED_KEY));
     }
 
+    /** Records a stored row that a measured deletion hides. */
     void add(Span row) {
         hidden.add(row);
     }

@@ -339,6 +339,7 @@ final class RowCache implements AutoCloseable {
             if (length == RocksDB.NOT_FOUND) {
                 return false;
             }
+            garbage.countTombstone();
             hidden.add(new Span(key, key, weight * ((long) key.length + length)));
         } catch (RocksDBException e) {
             // a delete needs no read, so one that fails must not fail the write
