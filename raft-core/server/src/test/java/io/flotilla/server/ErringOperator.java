@@ -372,6 +372,8 @@ final class ErringOperator implements AutoCloseable {
         assertThat(List.of(cluster.count(old), cluster.count(ofMajority))).containsOnly(1L);
         Groups groups = cluster.server("a").host().groups();
         assertThat(groups.state(ofMinority, TIMEOUT).join()).isEqualTo(GroupState.DESTROYED);
+        assertThatThrownBy(() -> groups.create(ofMinority, TIMEOUT).join())
+                .hasCauseInstanceOf(FlotillaException.GroupDestroyed.class);
         groups.create(reused, TIMEOUT).join();
         assertThat(cluster.write(reused)).isEqualTo(1);
         List.of(old, ofMajority, reused)

@@ -36,9 +36,14 @@ record RegistryRequests(PlacementContext host) {
 
     CompletableFuture<RegistryRecord> get(long groupId, Duration timeout) {
         return page(groupId, 1, timeout)
-                .thenApply(page -> page.isEmpty() || page.get(0).groupId() != groupId
-                        ? RegistryRecord.absent(groupId)
-                        : page.get(0));
+                .thenApply(
+                        page -> page.isEmpty() || page.get(0).groupId() != groupId ? unrecorded(groupId) : page.get(0));
+    }
+
+    /** A recovery that gives up a group leaves its tombstone on the hosts, but not in the registry that it keeps. */
+    private RegistryRecord unrecorded(long groupId) {
+        RegistryRecord absent = RegistryRecord.absent(groupId);
+        return host.engine().destroyedGroups().contains(groupId) ? absent.withState(GroupState.DESTROYED) : absent;
     }
 
     CompletableFuture<List<RegistryRecord>> page(long firstGroup, int limit, Duration timeout) {
