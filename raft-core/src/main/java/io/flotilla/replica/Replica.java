@@ -500,7 +500,7 @@ public final class Replica extends Scheduled {
             }
         }
         for (int i = 0; i < update.messages.size(); i++) {
-            OutgoingMessages.send(update.messages.get(i), this, lag, services);
+            MemberPeers.send(update.messages.get(i), this, lag, services);
         }
         if (update.write != null) {
             services.save(update.write);

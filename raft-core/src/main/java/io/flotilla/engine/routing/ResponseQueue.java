@@ -16,7 +16,7 @@ import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.Timers;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.request.ResultBudget;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -40,7 +40,7 @@ final class ResponseQueue {
     private final long limitBytes;
     private final Map<String, Long> bytesByHost = new TreeMap<>();
     /** The queries that run, or whose answer has not left completely. */
-    private final Set<QueryId> unanswered = new HashSet<>();
+    private final Set<QueryId> unanswered = new LinkedHashSet<>();
 
     private long waitingBytes;
 
