@@ -14,6 +14,8 @@
     <!-- Only servers need these two. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-rocksdb</artifactId><version>${project.version}</version><optional>true</optional></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-server</artifactId><optional>true</optional></dependency>
+    <!-- Only entities need it. -->
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-json</artifactId><version>${project.version}</version><optional>true</optional></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-statemachine</artifactId><type>test-jar</type></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-core</artifactId><type>test-jar</type></dependency>
     <dependency><groupId>com.code-intelligence</groupId><artifactId>jazzer-junit</artifactId><scope>test</scope></dependency>

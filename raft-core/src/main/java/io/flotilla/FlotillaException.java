@@ -1,5 +1,7 @@
 package io.flotilla;
 
+import java.util.Objects;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +41,55 @@ public abstract sealed class FlotillaException extends RuntimeException {
     public static final class RequestIdReused extends InvalidRequest {
         public RequestIdReused(String message) {
             super(message);
+        }
+    }
+
+    /**
+     * An entity has refused a call by its own rules. Its handler throws this exception, and the caller gets the code and
+     * the message. The call has changed nothing. A repetition under the same request id gets the same rejection.
+     *
+     * @since 0.10
+     */
+    public static final class Rejected extends FlotillaException {
+        private static final Pattern CODE = Pattern.compile("[A-Za-z0-9._-]{1,64}");
+
+        private final String code;
+
+        /** A rejection whose message is its code. */
+        public Rejected(String code) {
+            this(code, code);
+        }
+
+        /**
+         * @param code for programs: 1 to 64 ASCII letters, digits, dots, underscores or hyphens
+         * @param message for people. The caller gets its first 300 characters
+         * @throws IllegalArgumentException for any other code
+         */
+        public Rejected(String code, String message) {
+            super(Outcome.NOT_APPLIED, Objects.requireNonNull(message, "message"), null, false);
+            if (!CODE.matcher(code).matches()) {
+                throw new IllegalArgumentException(
+                        "the code of a rejection must be 1 to 64 ASCII letters, digits, dots,"
+                                + " underscores or hyphens; pass other text as its message");
+            }
+            this.code = code;
+        }
+
+        /** Returns the reason for programs, such as {@code insufficient-funds}. */
+        public String code() {
+            return code;
+        }
+    }
+
+    /**
+     * An entity's handler has thrown an unexpected exception, whose stack is in the leader's log. The call has changed
+     * nothing, and a repetition runs the handler again.
+     *
+     * @since 0.10
+     */
+    public static final class CallFailed extends FlotillaException {
+        public CallFailed(String message) {
+            super(Outcome.NOT_APPLIED, message, null, false);
         }
     }
 

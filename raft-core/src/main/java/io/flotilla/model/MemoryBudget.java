@@ -30,6 +30,11 @@ public final class MemoryBudget {
         return false;
     }
 
+    /** Reserves {@code bytes} that are already in use, even beyond the limit. */
+    public void overdraw(long bytes) {
+        reservedBytes.addAndGet(bytes);
+    }
+
     /** Releases a reservation. */
     public void release(long bytes) {
         reservedBytes.addAndGet(-bytes);

@@ -39,6 +39,9 @@ final class ApplyFeed {
     /** Null unless the group requires an application version. */
     private @Nullable RequiredVersions versions;
 
+    /** Null unless the state machine prepares its commands, and the replica has had a request. */
+    private @Nullable Preparations preparations;
+
     private long applied;
 
     /** The total size in bytes of the blocks that were fully applied since the replica started. */
@@ -72,6 +75,10 @@ final class ApplyFeed {
         this.applied = machine.appliedIndex();
         this.versions = RequiredVersions.of(raft, replica.handle(), services, services.hostId());
         this.leaderEvents = machine.isLeaderAware() ? new LeaderEvents(raft) : null;
+    }
+
+    void setPreparations(@Nullable Preparations source) {
+        preparations = source;
     }
 
     /** Called when the log's memberships have changed, which is before any of their entries is durable. */
@@ -159,7 +166,7 @@ final class ApplyFeed {
 
     /** False if {@link #submitNextTask} is sure to find no work. */
     boolean mayHaveTask(long wanted) {
-        return wanted > applied || syncWanted || leaderEvents != null || !lookups.isEmpty();
+        return wanted > applied || syncWanted || leaderEvents != null || preparations != null || !lookups.isEmpty();
     }
 
     /** Submits the next task, unless one is in flight or there is no work. Returns whether it did. */
@@ -178,7 +185,8 @@ final class ApplyFeed {
             applyTo = Math.min(applyTo, leaderEvents.applyLimit());
         }
         boolean syncs = syncWanted && !paused;
-        if (busy || (applyTo <= applied && !syncs && lookups.isEmpty())) {
+        Preparations due = !busy && !syncs && preparations != null && preparations.isDue(applied) ? preparations : null;
+        if (busy || (applyTo <= applied && !syncs && due == null && lookups.isEmpty())) {
             return false;
         }
         ApplyTask task = task();
@@ -187,11 +195,14 @@ final class ApplyFeed {
             syncWanted = false;
             task.syncOnly = true;
         } else if (applyTo <= applied || !fillTask(Math.min(applyTo, applied + ApplyBatchSize.MAX_ENTRIES))) {
-            if (lookups.isEmpty()) {
+            if (due == null && lookups.isEmpty()) {
                 return false;
             }
             task.low = applied + 1;
             task.high = task.low;
+        }
+        if (due != null) {
+            task.preparing = due.take(task.high - 1);
         }
         if (!lookups.isEmpty()) {
             task.lookups.addAll(lookups);

@@ -21,7 +21,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the committed entries {@code [low, high)}, completes their proposals, and then runs lookups. Each replica
+ * Applies the committed entries {@code [low, high)}, completes their proposals, prepares new ones, and runs lookups. Each replica
  * reuses one task. An apply thread owns it while it runs; its lists do not change then, so the step worker can check
  * their deadlines.
  */
@@ -48,6 +48,9 @@ public final class ApplyTask implements ReplicaMachine.Results {
     @Nullable
     CommandRun run;
 
+    /** The proposals to prepare after the entries; null for none. */
+    @Nullable
+    PrepareBatch preparing;
     /** The leader callback that the task runs instead of applying; null for none. */
     LeaderEvents.@Nullable Event leaderEvent;
     /** Whether the task syncs the state machine instead of applying. */
@@ -88,7 +91,11 @@ public final class ApplyTask implements ReplicaMachine.Results {
 
     /** Whether this task may block, usually on a disk, and so must run on an apply thread. */
     public boolean mayBlock() {
-        return syncOnly || leaderEvent != null || run != null || (low < high && machine.applyMayBlock());
+        return syncOnly
+                || leaderEvent != null
+                || run != null
+                || preparing != null
+                || (low < high && machine.applyMayBlock());
     }
 
     /** Runs user code, on an apply thread or, if it does not block, on the step worker. */
@@ -124,6 +131,9 @@ public final class ApplyTask implements ReplicaMachine.Results {
             afterResults();
         }
         deliverCompletions();
+        if (failure == null && preparing != null) {
+            preparing.run();
+        }
         if (failure == null && !lookups.isEmpty()) {
             runLookups();
         }
@@ -289,6 +299,7 @@ public final class ApplyTask implements ReplicaMachine.Results {
         syncOnly = false;
         leaderEvent = null;
         run = null;
+        preparing = null;
         syncProblem = null;
         checkpoint = null;
         failure = null;

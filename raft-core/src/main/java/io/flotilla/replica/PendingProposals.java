@@ -2,10 +2,12 @@ package io.flotilla.replica;
 
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
+import io.flotilla.request.PreparedProposal;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ProposalBatch;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -20,8 +22,13 @@ final class PendingProposals {
      */
     private static final int SHEDDING_LATENCY_FACTOR = 3;
 
+    /** Those that an apply task is preparing, and those behind them. */
+    private record Unprepared(ArrayDeque<Proposal> running, ArrayDeque<Proposal> queued) {}
+
     /** The proposals that are not appended yet, in order of arrival. */
     private final ArrayDeque<Proposal> waiting = new ArrayDeque<>(2);
+    /** The proposals that follow {@link #waiting}; null unless the group prepares its commands. */
+    private @Nullable Unprepared unprepared;
     /** The batches that were appended in the current term, in log order. */
     private final ArrayDeque<ProposalBatch> appended = new ArrayDeque<>(2);
     /** The sum over {@link #appended}. */
@@ -79,8 +86,60 @@ final class PendingProposals {
         return waiting;
     }
 
+    /** Whether a proposal is not appended yet, be it prepared or not. */
+    boolean hasWaiting() {
+        return !waiting.isEmpty()
+                || (unprepared != null && !(unprepared.running.isEmpty() && unprepared.queued.isEmpty()));
+    }
+
     boolean isEmpty() {
-        return waiting.isEmpty() && appended.isEmpty();
+        return !hasWaiting() && appended.isEmpty();
+    }
+
+    void addUnprepared(Proposal proposal) {
+        unprepared().queued.addLast(proposal);
+    }
+
+    /** As {@link #isWorthAppending}, so that load is shed before it is prepared. */
+    boolean isWorthPreparing() {
+        return unprepared != null && canFinish(unprepared.queued.peekFirst());
+    }
+
+    Proposal beginPreparing() {
+        Proposal next = unprepared().queued.removeFirst();
+        unprepared().running.addLast(next);
+        return next;
+    }
+
+    /** Removes a proposal of {@link #beginPreparing}, in their order. Returns false if it has left meanwhile. */
+    boolean tryEndPreparing(Proposal proposal) {
+        return proposal.equals(unprepared().running.peekFirst())
+                && unprepared().running.remove(proposal);
+    }
+
+    /** Returns the other proposals of {@link #beginPreparing} to their queue. */
+    void cancelPreparing() {
+        while (unprepared != null && !unprepared.running.isEmpty()) {
+            unprepared.queued.addFirst(unprepared.running.removeLast());
+        }
+    }
+
+    /** Discards the prepared payloads, so that their proposals are prepared again. */
+    void unprepareAll() {
+        cancelPreparing();
+        for (Iterator<Proposal> newest = waiting.descendingIterator(); newest.hasNext(); ) {
+            if (newest.next() instanceof PreparedProposal prepared) {
+                newest.remove();
+                unprepared().queued.addFirst(PreparedProposal.discard(prepared));
+            }
+        }
+    }
+
+    private Unprepared unprepared() {
+        if (unprepared == null) {
+            unprepared = new Unprepared(new ArrayDeque<>(2), new ArrayDeque<>(2));
+        }
+        return unprepared;
     }
 
     /**
@@ -89,17 +148,26 @@ final class PendingProposals {
      */
     boolean isOnSchedule(long nowNs, long protocolNowNs) {
         doneAtNs = nowNs + expectedLatencyNs(protocolNowNs);
-        return waiting.isEmpty() && appended.size() == 1 && !appended.getFirst().hasLate(nowNs);
+        return !hasWaiting() && appended.size() == 1 && !appended.getFirst().hasLate(nowNs);
     }
 
     /** The earliest deadline that has not passed; {@code Long.MAX_VALUE} for none. */
     long nextDeadlineNs(long nowNs) {
-        long next = Long.MAX_VALUE;
-        for (Proposal proposal : waiting) {
-            next = Math.min(next, proposal.deadlineNs());
+        long next = earliestDeadlineNs(waiting);
+        if (unprepared != null) {
+            next = Math.min(
+                    next, Math.min(earliestDeadlineNs(unprepared.running), earliestDeadlineNs(unprepared.queued)));
         }
         for (ProposalBatch batch : appended) {
             next = Math.min(next, batch.nextDeadlineNs(nowNs));
+        }
+        return next;
+    }
+
+    private static long earliestDeadlineNs(ArrayDeque<Proposal> queue) {
+        long next = Long.MAX_VALUE;
+        for (Proposal proposal : queue) {
+            next = Math.min(next, proposal.deadlineNs());
         }
         return next;
     }
@@ -116,7 +184,11 @@ final class PendingProposals {
      */
     boolean isWorthAppending() {
         Proposal first = waiting.peekFirst();
-        return first != null && (appended.isEmpty() || first.deadlineNs() - doneAtNs > 0);
+        return first instanceof PreparedProposal || canFinish(first); // later ones may build on a prepared proposal
+    }
+
+    private boolean canFinish(@Nullable Proposal proposal) {
+        return proposal != null && (appended.isEmpty() || proposal.deadlineNs() - doneAtNs > 0);
     }
 
     void onAppended(ProposalBatch batch) {
@@ -172,6 +244,12 @@ final class PendingProposals {
     List<Proposal> takeWaiting() {
         List<Proposal> all = new ArrayList<>(waiting);
         waiting.clear();
+        if (unprepared != null) {
+            all.replaceAll(PreparedProposal::discard);
+            all.addAll(unprepared.running);
+            all.addAll(unprepared.queued);
+            unprepared = null;
+        }
         return all;
     }
 
@@ -184,14 +262,10 @@ final class PendingProposals {
         long expectedNs = expectedLatencyNs(protocolNowNs);
         doneAtNs = nowNs + expectedNs;
         long hopelessUntilNs = nowNs + SHEDDING_LATENCY_FACTOR * expectedNs;
-        if (!waiting.isEmpty()) {
-            waiting.removeIf(proposal -> {
-                boolean late = proposal.deadlineNs() - hopelessUntilNs <= 0;
-                if (late) {
-                    neverAppended.add(proposal);
-                }
-                return late;
-            });
+        expire(waiting, nowNs, hopelessUntilNs, neverAppended);
+        if (unprepared != null) {
+            expire(unprepared.running, nowNs, nowNs, neverAppended);
+            expire(unprepared.queued, nowNs, hopelessUntilNs, neverAppended);
         }
         for (ProposalBatch batch : appended) {
             int before = appendedLate.size();
@@ -200,6 +274,14 @@ final class PendingProposals {
                 timedOut = timedOut == null ? new TimedOutCommands() : timedOut;
                 timedOut.add(batch, nowNs);
             }
+        }
+    }
+
+    private static void expire(ArrayDeque<Proposal> queue, long nowNs, long hopelessUntilNs, List<Proposal> into) {
+        if (!queue.isEmpty()) {
+            queue.removeIf(proposal ->
+                    proposal.deadlineNs() - (proposal instanceof PreparedProposal ? nowNs : hopelessUntilNs) <= 0
+                            && into.add(PreparedProposal.discard(proposal)));
         }
     }
 

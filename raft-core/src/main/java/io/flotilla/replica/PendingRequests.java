@@ -10,6 +10,7 @@ import io.flotilla.model.Update;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.request.FencedProposal;
+import io.flotilla.request.PreparedProposal;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ProposalBatch;
 import io.flotilla.request.ReadRequest;
@@ -45,6 +46,9 @@ final class PendingRequests {
     private final ProposalBatcher batcher;
     private final ApplyFeed feed;
     private final PendingProposals proposals;
+    /** Null unless the state machine prepares its commands. */
+    private final @Nullable Preparations preparations;
+
     private final PendingReads reads;
     private final IndexedReads indexedReads = new IndexedReads();
     /** Whether some waiting proposal may belong to a session. */
@@ -82,6 +86,11 @@ final class PendingRequests {
         this.batcher = batcher;
         this.feed = feed;
         this.proposals = new PendingProposals();
+        this.preparations = handle.machine().preparesCommands()
+                ? new Preparations(
+                        raft, proposals, handle.machine(), handle.limit(), services::clockNs, this::groupTimeMs)
+                : null;
+        feed.setPreparations(preparations);
         this.reads = new PendingReads(firstReadId);
         this.changes = new PendingChanges(replica, reads, services);
         this.serialLookups = handle.machine().kind() == StateMachineKind.IN_MEMORY && !services.appliesOnStepWorker();
@@ -109,7 +118,7 @@ final class PendingRequests {
         if (!changes.isEmpty() || transfer != null || (readsAwaitTurn && reads.hasUnissued())) {
             return nowNs + POLL_NS;
         }
-        if (!proposals.waiting().isEmpty()) {
+        if (proposals.hasWaiting()) {
             // Poll to keep the latency estimate for load shedding fresh. Poll less often if the group is stuck, since a
             // fresh estimate does not help then.
             return nowNs + Math.max(POLL_NS, proposals.oldestAgeNs(protocolNowNs) / 4);
@@ -130,7 +139,7 @@ final class PendingRequests {
 
     /** Whether a request needs more than the application of its entry. */
     boolean hasWork() {
-        return !proposals.waiting().isEmpty() || hasOtherRequests();
+        return proposals.hasWaiting() || hasOtherRequests();
     }
 
     private boolean hasOnlyProposals() {
@@ -181,6 +190,17 @@ final class PendingRequests {
             services.fail(proposal, handle.busyError(proposal.weight()));
             return;
         }
+        // The checks for a term and for sessions need the proposal itself in the queue.
+        if (preparations == null
+                || proposal instanceof FencedProposal
+                || (proposal.kind() == EntryKind.SESSION && !hasSessions())) {
+            enqueue(proposal);
+        } else {
+            proposals.addUnprepared(proposal);
+        }
+    }
+
+    private void enqueue(Proposal proposal) {
         proposals.waiting().addLast(proposal);
         mayHaveSessionEntries |= proposal.kind() == EntryKind.SESSION;
         mayHaveLargeCommands |= ProposalBatcher.isCut(proposal, services.maxPartBytes());
@@ -254,14 +274,14 @@ final class PendingRequests {
 
     /** Submits the queued reads under one read id, and the proposals in blocks. Returns false if there were none. */
     boolean submit(long nowNs) {
-        boolean any = reads.hasUnissued() || !proposals.waiting().isEmpty();
+        boolean any = reads.hasUnissued() || proposals.hasWaiting();
         // Reads without a turn stay queued, and later ones join their batch.
         if (reads.hasUnissued() && services.tryTakeReadTurn(replica, false)) {
             int callers = reads.unissuedCount();
             raft.step(new LocalInput.Read(reads.issueBatch(nowNs), callers), nowNs);
         }
         readsAwaitTurn = reads.hasUnissued();
-        if (!proposals.waiting().isEmpty()) {
+        if (proposals.hasWaiting()) {
             appendOrForwardProposals(nowNs);
         }
         if (indexedReads.count() > 0 || (!reads.isEmpty() && feed.readableIndex() > feed.appliedIndex())) {
@@ -294,6 +314,9 @@ final class PendingRequests {
             failFencedProposals();
         }
         if (raft.role() == RoleKind.LEADER) {
+            if (preparations != null) {
+                preparations.observeTerm();
+            }
             if (mayHaveSessionEntries && !hasSessions()) {
                 mayHaveSessionEntries = false;
                 withholdSessionEntries();
@@ -417,6 +440,10 @@ final class PendingRequests {
                 handle.release(proposals.onApplied(task.batches.get(i), nowNs));
             }
         }
+        PrepareBatch batch = task.preparing;
+        if (preparations != null && batch != null) {
+            preparations.onDone(batch, proposal -> onPrepared(proposal, batch.failure));
+        }
         Throwable cause = task.failure();
         if (cause != null) {
             String reason = task.foundCorruptBlock() ? task.describeFailure() : "the state machine failed";
@@ -425,6 +452,26 @@ final class PendingRequests {
             }
             task.lookups.forEach(lookup -> abandon(lookup, unavailable(reason, null)));
         }
+    }
+
+    private void onPrepared(Proposal proposal, @Nullable Throwable failure) {
+        if (failure != null) {
+            String reason = key + " could not prepare the command: " + failure;
+            services.fail(proposal, new FlotillaException.Unavailable(Outcome.NOT_APPLIED, reason, failure));
+            return;
+        }
+        if (proposal instanceof PreparedProposal prepared
+                && !services.diskReports().isEmpty()) {
+            int growth = prepared.commandLength() - prepared.original().commandLength();
+            SpaceGate.countPrepared(raft, services.diskReports(), Math.max(0, growth));
+        }
+        enqueue(proposal);
+    }
+
+    /** Negative while this leader's clock has yet to start. */
+    private long groupTimeMs() {
+        GroupClock clock = replica.clock();
+        return clock != null && clock.isRunning() ? clock.nowMs() : clock != null && clock.isStarting() ? -1 : 0;
     }
 
     /** Answers the readiness checks, because the replica can now serve requests. */

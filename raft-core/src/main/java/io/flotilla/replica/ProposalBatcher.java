@@ -9,6 +9,7 @@ import io.flotilla.model.LargeCommand;
 import io.flotilla.model.LocalInput;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.request.Measurements;
+import io.flotilla.request.PreparedProposal;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ProposalBatch;
 import java.util.ArrayDeque;
@@ -180,6 +181,11 @@ public final class ProposalBatcher {
         long bytes = 0;
         for (int i = 0; i < batched.size(); i++) {
             Proposal proposal = batched.get(i);
+            if (proposal instanceof PreparedProposal prepared) {
+                bytes += prepared.heldBytes();
+                proposal = prepared.original();
+                batched.set(i, proposal);
+            }
             bytes += proposal.takePermit();
             earliest = Math.min(earliest, proposal.deadlineNs());
         }

@@ -69,6 +69,11 @@ final class SpaceGate {
         return null;
     }
 
+    /** Counts the bytes by which preparing has enlarged admitted proposals. */
+    static void countPrepared(RaftNode leader, DiskReports reports, long bytes) {
+        new SpaceGate(leader, reports, bytes, 0).count();
+    }
+
     private static ReserveUse reserveUse(Proposal proposal, ManagedDirectory machine) {
         byte[] payload = proposal.payload();
         if (proposal.kind() == EntryKind.TIMER) {

@@ -7,7 +7,7 @@ import io.flotilla.config.Limits;
 import io.flotilla.model.EntryKind;
 
 /** A command for a group's log. It is the only object that the leader's host allocates for each proposal. */
-public sealed class Proposal extends RoutedRequest<ProposalResult> permits FencedProposal {
+public sealed class Proposal extends RoutedRequest<ProposalResult> permits FencedProposal, PreparedProposal {
     private final byte[] payload;
     private final byte kind;
     private boolean usesReserve;

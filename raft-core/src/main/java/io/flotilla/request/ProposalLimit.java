@@ -92,6 +92,27 @@ public final class ProposalLimit implements MemoryLimit {
         }
     }
 
+    /**
+     * Counts bytes that are already in use, even beyond this limit and the host's budget. Refusing them could starve a
+     * group, because its waiting proposals may hold all its memory.
+     */
+    public synchronized void overdraw(long bytes) {
+        while (true) {
+            long before = state.get();
+            long missing = retired ? 0 : Math.max(0, portions((before & BYTES_MASK) + bytes) - before / ONE_PORTION);
+            if (state.compareAndSet(before, before + bytes + missing * ONE_PORTION)) {
+                memory.overdraw(missing * PORTION_BYTES);
+                onBorrowedChanged();
+                return;
+            }
+        }
+    }
+
+    /** Whether the host's groups hold more than its budget, after {@link #overdraw}. */
+    public boolean isHostOverdrawn() {
+        return memory.reservedBytes() > memory.limitBytes();
+    }
+
     @Override
     public void release(long bytes) {
         resetSubmissionTime();

@@ -213,6 +213,17 @@ public final class ReplicaMachine {
         return timers;
     }
 
+    /** See {@link io.flotilla.statemachine.managed.Preparing}. */
+    public boolean preparesCommands() {
+        return machine.preparesCommands();
+    }
+
+    /** Whether a session command would run if it were the next entry. Threading as for {@link #apply}. */
+    public boolean wouldRun(byte[] sessionEntry) {
+        SessionFilter filter = sessions;
+        return filter != null && filter.table().wouldRun(sessionEntry);
+    }
+
     public boolean isLeaderAware() {
         return machine.leaderAware() != null;
     }

@@ -51,15 +51,20 @@ public final class SessionTable {
             this.lastUsedIndex = lastUsedIndex;
         }
 
-        Verdict recordSequence(long sequence, long needed) {
+        Verdict verdictOn(long sequence) {
             if (sequence < 1 || sequence <= highest - Limits.SESSION_WINDOW) {
                 return Verdict.EXPIRED;
             }
             if (sequence <= highest && (executed[word(sequence)] & (1L << sequence)) != 0) {
                 return Verdict.DUPLICATE;
             }
-            if (sequence < lowestNeeded) {
-                return Verdict.EXPIRED;
+            return sequence < lowestNeeded ? Verdict.EXPIRED : Verdict.RUN;
+        }
+
+        Verdict recordSequence(long sequence, long needed) {
+            Verdict verdict = verdictOn(sequence);
+            if (verdict != Verdict.RUN) {
+                return verdict;
             }
             for (long skipped = sequence - 1;
                     skipped > Math.max(highest, sequence - Limits.SESSION_WINDOW);
@@ -165,6 +170,14 @@ public final class SessionTable {
         }
         session.lastUsedIndex = index;
         return session.recordSequence(SessionEntry.sequence(bytes, offset), SessionEntry.lowestNeeded(bytes, offset));
+    }
+
+    /** Whether this session command would reach the state machine if it were the next entry. */
+    boolean wouldRun(byte[] entry) {
+        Session session = find(SessionEntry.sessionId(entry, 0));
+        return session != null
+                && session.token == SessionEntry.token(entry, 0)
+                && session.verdictOn(SessionEntry.sequence(entry, 0)) == Verdict.RUN;
     }
 
     /** Whether the client may still ask for the result of this command. */

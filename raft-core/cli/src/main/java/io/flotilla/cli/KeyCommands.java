@@ -211,7 +211,10 @@ final class KeyCommands {
             name = "events",
             description = "Show the oldest pending events and messages, overdue timers and slow commands.")
     static final class Events extends Paged {
-        @Option(names = "--skip", paramLabel = "ID", description = "Give up this event or message, and print it.")
+        @Option(
+                names = "--skip",
+                paramLabel = "ID",
+                description = "Give up this event, message or failed timer, and print it.")
         @Nullable
         String skip;
 

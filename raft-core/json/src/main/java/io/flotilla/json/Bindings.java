@@ -3,6 +3,7 @@ package io.flotilla.json;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +19,7 @@ final class Bindings {
 
     final Rules rules;
 
-    private Bindings(Rules rules) {
+    Bindings(Rules rules) {
         this.rules = rules;
     }
 
@@ -34,17 +35,21 @@ final class Bindings {
                 : resolve(component.getGenericType(), owner);
     }
 
-    private Binding resolve(Type type, String owner) {
+    Binding resolve(Type type, String owner) {
         if (type instanceof ParameterizedType generic) {
             Type[] arguments = generic.getActualTypeArguments();
             if (generic.getRawType() == List.class) {
                 return new Containers.ListOf(resolve(arguments[0], owner));
             } else if (generic.getRawType() == Set.class) {
-                return new Containers.SetOf(keyOf(arguments[0], owner), resolve(arguments[0], owner));
+                return new Containers.SetOf(
+                        keyOf(arguments[0], owner), resolve(arguments[0], owner), rules.isForEntities());
             } else if (generic.getRawType() == Map.class) {
                 return new Containers.MapOf(keyOf(arguments[0], owner), resolve(arguments[1], owner));
             }
         } else if (type instanceof Class<?> plain) {
+            if (rules.isForEntities() && (plain.isRecord() || plain.isEnum() || plain.isSealed())) {
+                StoredNames.requireNoJacksonAnnotation(plain);
+            }
             Binding scalar = Scalars.of(plain, rules);
             if (scalar != null) {
                 return scalar;
@@ -53,7 +58,7 @@ final class Bindings {
             } else if (plain.isInterface() && plain.isSealed()) {
                 SortedMap<String, RecordBinding> byName = new TreeMap<>();
                 addRecordsOf(plain, byName, owner);
-                return new SealedBinding(byName);
+                return new SealedBinding(byName, rules.isForEntities());
             }
         }
         throw new IllegalArgumentException(owner + ": JSON does not support " + type.getTypeName()
@@ -61,7 +66,17 @@ final class Bindings {
                 + " lists");
     }
 
-    private RecordBinding ofRecord(Class<?> type) {
+    /** The binding of several records that need no common interface. */
+    Binding ofRecords(Collection<Class<?>> types, String owner) {
+        SortedMap<String, RecordBinding> byName = new TreeMap<>();
+        types.forEach(type -> addRecord(type, byName, owner));
+        return new SealedBinding(byName, rules.isForEntities());
+    }
+
+    RecordBinding ofRecord(Class<?> type) {
+        if (!type.isRecord()) {
+            throw new IllegalArgumentException(type.getName() + " must be a record");
+        }
         RecordBinding known = records.get(type);
         return known != null ? known : new RecordBinding(type, this);
     }
@@ -79,17 +94,21 @@ final class Bindings {
                 throw new IllegalArgumentException(owner + ": " + sealed.getSimpleName() + " permits "
                         + permitted.getName() + "; make that a record or a sealed interface");
             } else {
-                RecordBinding other = byName.put(permitted.getSimpleName(), ofRecord(permitted));
-                if (other != null && other.type() != permitted) {
-                    throw new IllegalArgumentException(owner + ": " + permitted.getName() + " and "
-                            + other.type().getName() + " have the same name in JSON; rename one");
-                }
+                addRecord(permitted, byName, owner);
             }
         }
     }
 
-    private static Scalars.Key keyOf(Type type, String owner) {
-        Scalars.Key key = type instanceof Class<?> plain ? Scalars.keyOf(plain) : null;
+    private void addRecord(Class<?> type, Map<String, RecordBinding> byName, String owner) {
+        RecordBinding other = byName.put(StoredNames.of(type), ofRecord(type));
+        if (other != null && other.type() != type) {
+            throw new IllegalArgumentException(owner + ": " + type.getName() + " and "
+                    + other.type().getName() + " have the same name in JSON; rename one");
+        }
+    }
+
+    private Scalars.Key keyOf(Type type, String owner) {
+        Scalars.Key key = type instanceof Class<?> plain ? Scalars.keyOf(plain, rules) : null;
         if (key == null) {
             throw new IllegalArgumentException(owner + ": JSON cannot sort a set or a map by " + type.getTypeName()
                     + "; use a List, or String, an enum, Integer, Long, UUID, Instant or LocalDate");

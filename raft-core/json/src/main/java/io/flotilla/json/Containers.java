@@ -60,7 +60,7 @@ final class Containers {
         }
     }
 
-    record SetOf(Scalars.Key key, Binding elements) implements Binding {
+    record SetOf(Scalars.Key key, Binding elements, boolean acceptsDuplicates) implements Binding {
         @Override
         public void write(Object value, JsonGenerator out) throws IOException {
             Set<Object> sorted = new TreeSet<>(key.order());
@@ -73,7 +73,7 @@ final class Containers {
             Refusal.require(in, JsonToken.START_ARRAY, "an array");
             Set<Object> sorted = new TreeSet<>(key.order());
             while (in.nextToken() != JsonToken.END_ARRAY) {
-                if (!sorted.add(elements.read(in, ignoresUnknownFields))) {
+                if (!sorted.add(elements.read(in, ignoresUnknownFields)) && !acceptsDuplicates) {
                     throw new Refusal("duplicate element of a set; remove one");
                 }
             }

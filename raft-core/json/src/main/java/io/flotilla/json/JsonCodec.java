@@ -38,14 +38,14 @@ public final class JsonCodec<T> implements Codec<T> {
 
     private static final int MAX_PLACE_CHARS = 200;
 
-    private final Class<T> type;
+    private final String type;
     private final Binding binding;
     private final int maxBytes;
     private final int maxDepth;
     private final boolean ignoresUnknownFields;
     private final JsonFactory factory;
 
-    JsonCodec(Class<T> type, Binding binding, int maxBytes, int maxDepth, boolean ignoresUnknownFields) {
+    JsonCodec(String type, Binding binding, int maxBytes, int maxDepth, boolean ignoresUnknownFields) {
         this.type = type;
         this.binding = binding;
         this.maxBytes = maxBytes;
@@ -137,7 +137,7 @@ public final class JsonCodec<T> implements Codec<T> {
         ByteBuffer bytes = ByteBuffer.wrap(json);
         CharBuffer text = CharBuffer.allocate(json.length);
         if (StandardCharsets.UTF_8.newDecoder().decode(bytes, text, true).isError()) {
-            throw failure("decode", "", "byte " + bytes.position() + " is not UTF-8; send JSON in UTF-8", null);
+            throw failure("decode", "", "byte " + bytes.position() + " is not UTF-8; send JSON in UTF-8", false, null);
         }
         return text;
     }
@@ -145,29 +145,35 @@ public final class JsonCodec<T> implements Codec<T> {
     private void requireSize(String action, int bytes) {
         if (bytes > maxBytes) {
             String reason = "it has " + bytes + " bytes, and the limit is " + maxBytes + "; split the value";
-            throw failure(action, "", reason, null);
+            throw failure(action, "", reason, false, null);
         }
     }
 
     private JsonCodecException failure(String action, JsonStreamContext context, Exception e) {
         String place = context.pathAsPointer().toString();
         if (!(e instanceof JsonProcessingException malformed)) {
-            return failure(action, place, String.valueOf(e.getMessage()), e.getCause());
+            return failure(
+                    action,
+                    place,
+                    String.valueOf(e.getMessage()),
+                    e instanceof Refusal refusal && refusal.isUnknownName(),
+                    e.getCause());
         }
         String reason = context.getNestingDepth() > maxDepth
                 ? "it has more than " + maxDepth + " levels of nesting; flatten the value"
                 : malformed.getOriginalMessage();
-        return failure(action, place, reason, e);
+        return failure(action, place, reason, false, e);
     }
 
-    private JsonCodecException failure(String action, String place, String reason, @Nullable Throwable cause) {
+    private JsonCodecException failure(
+            String action, String place, String reason, boolean isUnknownName, @Nullable Throwable cause) {
         String at = place.isEmpty() ? "" : " at " + Refusal.excerpt(place, MAX_PLACE_CHARS);
         return new JsonCodecException(
-                "cannot " + action + " " + type.getSimpleName() + at + ": " + reason, place, cause);
+                "cannot " + action + " " + type + at + ": " + reason, place, isUnknownName, cause);
     }
 
     /** Fixes every option whose effect could differ between JDKs, versions of Jackson, or processes. */
-    private static JsonFactory factory(int maxDepth) {
+    static JsonFactory factory(int maxDepth) {
         return new JsonFactoryBuilder()
                 // Jackson's symbol table fails after too many hash collisions, which would depend on earlier input.
                 .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)

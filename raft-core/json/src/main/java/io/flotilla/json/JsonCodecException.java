@@ -11,8 +11,12 @@ import org.jspecify.annotations.Nullable;
 public final class JsonCodecException extends IllegalArgumentException {
     private final String place;
 
-    JsonCodecException(String message, String place, @Nullable Throwable cause) {
+    /** See {@link Refusal#unknown}. */
+    final boolean isUnknownName;
+
+    JsonCodecException(String message, String place, boolean isUnknownName, @Nullable Throwable cause) {
         super(message, cause);
+        this.isUnknownName = isUnknownName;
         this.place = place;
     }
 

@@ -23,7 +23,7 @@ import io.flotilla.GroupCodec;
  *   <li>as a record's component, an {@code Optional}
  * </ul>
  *
- * <p>The names of components, enum constants and the records of a sealed interface are part of the stored format.
+ * <p>The names of components, enum constants and the records of a sealed interface are part of the stored format; {@link StoredAs} keeps one after a renaming.
  * Creating a codec inspects its classes, so keep it in a constant. All methods are thread safe.
  *
  * @since 0.9
@@ -65,6 +65,6 @@ public final class JsonCodecs {
     }
 
     private static <T> JsonCodec<T> create(Class<T> type, Rules rules) {
-        return new JsonCodec<>(type, Bindings.of(type, rules), rules.bytes(), rules.depth(), false);
+        return new JsonCodec<>(type.getSimpleName(), Bindings.of(type, rules), rules.bytes(), rules.depth(), false);
     }
 }

@@ -8,6 +8,7 @@ import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The bindings of numbers. An integer that does not fit its type is refused, and never rounded or wrapped. */
@@ -18,23 +19,26 @@ final class Numbers {
      */
     private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
 
+    private static final Pattern ZERO_FRACTION = Pattern.compile("-?[0-9]++\\.0++");
+
     private Numbers() {}
 
     /** Returns null for any other type. Only a primitive has zero as its default. */
-    static @Nullable Binding of(Class<?> type, int maxChars) {
+    static @Nullable Binding of(Class<?> type, Rules rules) {
+        int maxChars = rules.numberChars();
         boolean primitive = type.isPrimitive();
         if (type == int.class || type == Integer.class) {
-            return exact("an int", Integer::valueOf, primitive, maxChars);
+            return exact("an int", Integer::valueOf, primitive, rules);
         } else if (type == long.class || type == Long.class) {
-            return exact("a long", Long::valueOf, primitive, maxChars);
+            return exact("a long", Long::valueOf, primitive, rules);
         } else if (type == short.class || type == Short.class) {
-            return exact("a short", Short::valueOf, primitive, maxChars);
+            return exact("a short", Short::valueOf, primitive, rules);
         } else if (type == byte.class || type == Byte.class) {
-            return exact("a byte", Byte::valueOf, primitive, maxChars);
+            return exact("a byte", Byte::valueOf, primitive, rules);
         } else if (type == BigInteger.class) {
-            return exact("an integer", BigInteger::new, false, maxChars);
+            return exact("an integer", BigInteger::new, false, rules);
         } else if (type == BigDecimal.class) {
-            return new Exact("a decimal number", BigDecimal::new, true, null, maxChars);
+            return new Exact("a decimal number", BigDecimal::new, true, false, null, maxChars);
         } else if (type == double.class || type == Double.class) {
             return new Floating("a double", Double::valueOf, primitive ? 0d : null, maxChars);
         } else if (type == float.class || type == Float.class) {
@@ -43,14 +47,21 @@ final class Numbers {
         return null;
     }
 
-    private static Binding exact(String expected, Function<String, Number> parse, boolean primitive, int maxChars) {
-        return new Exact(expected, parse, false, primitive ? parse.apply("0") : null, maxChars);
+    private static Binding exact(String expected, Function<String, Number> parse, boolean primitive, Rules rules) {
+        return new Exact(
+                expected,
+                parse,
+                false,
+                rules.isForEntities(),
+                primitive ? parse.apply("0") : null,
+                rules.numberChars());
     }
 
     private record Exact(
             String expected,
             Function<String, Number> parse,
             boolean hasFraction,
+            boolean acceptsZeroFraction,
             @Nullable Object missing,
             int maxChars)
             implements Binding {
@@ -61,10 +72,15 @@ final class Numbers {
 
         @Override
         public Object read(JsonParser in, boolean ignoresUnknownFields) throws IOException {
-            if (!hasFraction || in.currentToken() != JsonToken.VALUE_NUMBER_FLOAT) {
+            boolean isFloat = in.currentToken() == JsonToken.VALUE_NUMBER_FLOAT;
+            boolean isWhole = isFloat
+                    && acceptsZeroFraction
+                    && ZERO_FRACTION.matcher(in.getText()).matches();
+            if (!isFloat || !(hasFraction || isWhole)) {
                 Refusal.require(in, JsonToken.VALUE_NUMBER_INT, expected);
             }
-            String text = bounded(in.getText(), maxChars);
+            String text =
+                    bounded(isWhole ? in.getText().substring(0, in.getText().indexOf('.')) : in.getText(), maxChars);
             try {
                 Number number = parse.apply(text);
                 if (hasFraction) {

@@ -10,7 +10,8 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.RecordComponent;
 import java.util.Arrays;
-import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -32,12 +33,18 @@ final class RecordBinding implements Binding {
 
     private final Class<?> type;
     private final Constructor<?> constructor;
-    private final boolean refusesDefaults;
+    private final Rules.Defaults defaults;
+    private final Set<String> removed;
     private final SortedMap<String, Field> fields = new TreeMap<>();
 
     RecordBinding(Class<?> type, Bindings others) {
         this.type = type;
-        this.refusesDefaults = others.rules.refusesDefaults();
+        this.defaults = others.rules.defaults();
+        // A replica of a state machine must not drop what another replica keeps.
+        this.removed = others.rules.isForEntities() ? StoredNames.removedFrom(type) : Set.of();
+        if (others.rules.isForEntities()) {
+            StoredNames.requireNoJacksonAnnotation(type);
+        }
         RecordComponent[] components = type.getRecordComponents();
         try {
             constructor = opened(type.getDeclaredConstructor(
@@ -48,8 +55,12 @@ final class RecordBinding implements Binding {
         others.register(type, this);
         for (int i = 0; i < components.length; i++) {
             RecordComponent each = components[i];
-            fields.put(
-                    each.getName(), new Field(each.getName(), i, opened(each.getAccessor()), others.ofComponent(each)));
+            String name = StoredNames.of(each);
+            Field field = new Field(name, i, opened(each.getAccessor()), others.ofComponent(each));
+            if (fields.put(name, field) != null || removed.contains(name)) {
+                throw new IllegalArgumentException(type.getSimpleName() + " uses the stored name " + name
+                        + " twice, as a component or in @Removed; choose another name");
+            }
         }
     }
 
@@ -60,29 +71,61 @@ final class RecordBinding implements Binding {
     @Override
     public void write(Object record, JsonGenerator out) throws IOException {
         out.writeStartObject();
+        writeFields(record, defaults == Rules.Defaults.WRITTEN, out);
+        out.writeEndObject();
+    }
+
+    void writeFields(Object record, boolean withDefaults, JsonGenerator out) throws IOException {
         for (Field field : fields.values()) {
             Object value = valueOf(field, record);
-            if (field.isWritten(value)) {
+            if (withDefaults || field.isWritten(value)) {
                 out.writeFieldName(field.name);
-                field.binding.write(Objects.requireNonNull(value), out);
+                Object written = value == null ? field.binding.missing() : value;
+                if (written == null || written.equals(Optional.empty())) {
+                    out.writeNull();
+                } else {
+                    field.binding.write(written, out);
+                }
             }
         }
-        out.writeEndObject();
+    }
+
+    Set<String> fieldNames() {
+        return fields.keySet();
+    }
+
+    /** Whether this build has the field, or has declared its removal. */
+    boolean knows(String name) {
+        return fields.containsKey(name) || removed.contains(name);
+    }
+
+    /** The record whose components all have their defaults. */
+    Object ofDefaults() {
+        @Nullable Object[] arguments = new Object[fields.size()];
+        fields.values().forEach(field -> arguments[field.position] = field.binding.missing());
+        return construct(arguments);
     }
 
     @Override
     public Object read(JsonParser in, boolean ignoresUnknownFields) throws IOException {
+        return read(in, ignoresUnknownFields, ignoresUnknownFields);
+    }
+
+    /** @param ignoresOwn whether this record skips unknown fields, whatever the records within it do */
+    Object read(JsonParser in, boolean ignoresOwn, boolean ignoresUnknownFields) throws IOException {
         Refusal.require(in, JsonToken.START_OBJECT, "an object");
         @Nullable Object[] arguments = new Object[fields.size()];
         boolean[] seen = new boolean[arguments.length];
         for (String name = in.nextFieldName(); name != null; name = in.nextFieldName()) {
             Field field = fields.get(name);
-            if (field == null && ignoresUnknownFields) {
+            if (field == null && (ignoresOwn || removed.contains(name))) {
                 in.nextToken();
                 in.skipChildren();
             } else if (field == null) {
-                throw new Refusal("unknown field; remove it, or upgrade this build. " + type.getSimpleName() + " has "
-                        + fields.keySet());
+                if (defaults != Rules.Defaults.IGNORED || !skipDefault(in)) {
+                    throw Refusal.unknown("unknown field; remove it, or upgrade this build. " + type.getSimpleName()
+                            + " has " + fields.keySet());
+                }
             } else if (seen[field.position]) {
                 throw new Refusal("duplicate field; remove one");
             } else {
@@ -97,10 +140,21 @@ final class RecordBinding implements Binding {
             }
         }
         Object record = construct(arguments);
-        if (refusesDefaults) {
+        if (defaults == Rules.Defaults.REFUSED) {
             requireWritten(record, seen);
         }
         return record;
+    }
+
+    /** Reads the value of a field, and returns whether it is null, false, zero or empty. */
+    private static boolean skipDefault(JsonParser in) throws IOException {
+        JsonToken token = in.nextToken();
+        if (token.isStructStart()) {
+            return in.nextToken().isStructEnd();
+        }
+        return token == JsonToken.VALUE_NULL
+                || token == JsonToken.VALUE_FALSE
+                || (token.isNumeric() && in.getText().chars().allMatch(each -> "-.0".indexOf(each) >= 0));
     }
 
     /** Checks the constructed record and not the input, because a constructor can turn a value into the default. */

@@ -8,6 +8,19 @@ import org.jspecify.annotations.Nullable;
 final class Refusal extends RuntimeException {
     private static final int MAX_QUOTED_CHARS = 60;
 
+    private boolean isUnknownName;
+
+    /** The input has a field, a type or a constant that a later build may know. */
+    static Refusal unknown(String reason) {
+        Refusal refusal = new Refusal(reason);
+        refusal.isUnknownName = true;
+        return refusal;
+    }
+
+    boolean isUnknownName() {
+        return isUnknownName;
+    }
+
     Refusal(String reason) {
         this(reason, null);
     }

@@ -11,16 +11,20 @@ import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
 import java.time.OffsetDateTime;
+import java.time.ZonedDateTime;
 import java.util.Base64;
 import java.util.Comparator;
+import java.util.Currency;
+import java.util.HashMap;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The bindings of scalar types, and the sort order of the types that can be keys. */
 final class Scalars {
+    private static final String ONE_OF = "one of ";
     private static final Map<Class<?>, Text> TEXTS = Map.of(
             String.class, text("a string", string -> string),
             UUID.class, text("a UUID in lower case", UUID::fromString),
@@ -36,6 +40,12 @@ final class Scalars {
                             bytes -> Base64.getEncoder().encodeToString((byte[]) bytes),
                             Base64.getDecoder()::decode));
 
+    /** Their texts depend on the JDK's tables, so replicas could not agree on them. */
+    private static final Map<Class<?>, Text> ENTITY_TEXTS = Map.of(
+            ZonedDateTime.class,
+                    text("a date and time such as 2030-01-31T12:00+01:00[Europe/Rome]", ZonedDateTime::parse),
+            Currency.class, text("a currency such as EUR", Currency::getInstance));
+
     private Scalars() {}
 
     /** An element of a set, or a key of a map. */
@@ -46,9 +56,18 @@ final class Scalars {
      * parse, and all replicas must accept the same commands.
      *
      * @param parse returns null, or throws, for an invalid text
+     * @param acceptsAnySpelling true if only a leader decodes the value
      */
-    record Text(String expected, Function<Object, String> format, Function<String, @Nullable Object> parse)
+    record Text(
+            String expected,
+            Function<Object, String> format,
+            Function<String, @Nullable Object> parse,
+            boolean acceptsAnySpelling)
             implements Binding {
+        Text(String expected, Function<Object, String> format, Function<String, @Nullable Object> parse) {
+            this(expected, format, parse, false);
+        }
+
         @Override
         public void write(Object value, JsonGenerator out) throws IOException {
             out.writeString(format.apply(value));
@@ -68,7 +87,10 @@ final class Scalars {
                 value = null;
             }
             if (value == null) {
-                throw new Refusal("expected " + expected + ", but found " + Refusal.quote(text));
+                String reason = "expected " + expected + ", but found " + Refusal.quote(text);
+                throw expected.startsWith(ONE_OF) ? Refusal.unknown(reason) : new Refusal(reason);
+            } else if (acceptsAnySpelling) {
+                return value;
             }
             String written = format.apply(value);
             if (!written.equals(text)) {
@@ -98,18 +120,18 @@ final class Scalars {
         if (type == boolean.class || type == Boolean.class) {
             return new Truth(type.isPrimitive() ? false : null);
         }
-        Text text = textOf(type);
-        return text != null ? text : Numbers.of(type, rules.numberChars());
+        Text text = textOf(type, rules);
+        return text != null ? text : Numbers.of(type, rules);
     }
 
     /** Returns null for a type that cannot be a key. Enums are sorted by name, so their constants can be reordered. */
-    static @Nullable Key keyOf(Class<?> type) {
+    static @Nullable Key keyOf(Class<?> type, Rules rules) {
         if (type == Integer.class || type == Long.class) {
             return new Key(
                     type == Long.class ? text("a long", Long::valueOf) : text("an int", Integer::valueOf),
                     Comparator.comparingLong(number -> ((Number) number).longValue()));
         }
-        Text text = textOf(type);
+        Text text = textOf(type, rules);
         if (text == null) {
             return null;
         } else if (type == Instant.class) {
@@ -122,15 +144,16 @@ final class Scalars {
                 : null;
     }
 
-    private static @Nullable Text textOf(Class<?> type) {
+    private static @Nullable Text textOf(Class<?> type, Rules rules) {
         if (!type.isEnum()) {
-            return TEXTS.get(type);
+            Text text = rules.isForEntities() ? ENTITY_TEXTS.getOrDefault(type, TEXTS.get(type)) : TEXTS.get(type);
+            return text == null ? null : new Text(text.expected, text.format, text.parse, rules.isForEntities());
         }
-        Map<String, Object> constants = new TreeMap<>();
-        for (Object constant : type.getEnumConstants()) {
-            constants.put(((Enum<?>) constant).name(), constant);
-        }
-        return new Text("one of " + constants.keySet(), constant -> ((Enum<?>) constant).name(), constants::get);
+        Map<String, Object> constants = StoredNames.constantsOf(type);
+        Map<Object, String> names = new HashMap<>();
+        constants.forEach((name, constant) -> names.put(constant, name));
+        return new Text(
+                ONE_OF + constants.keySet(), constant -> Objects.requireNonNull(names.get(constant)), constants::get);
     }
 
     private static Text text(String expected, Function<String, @Nullable Object> parse) {

@@ -11,10 +11,10 @@ import java.util.SortedMap;
  * A sealed interface as an object with one field, whose name is the simple name of the record: {@code {"Pay":{}}}. The
  * input only selects among the permitted records, and never names a class to load.
  */
-record SealedBinding(SortedMap<String, RecordBinding> records) implements Binding {
+record SealedBinding(SortedMap<String, RecordBinding> records, boolean acceptsNull) implements Binding {
     @Override
     public void write(Object value, JsonGenerator out) throws IOException {
-        String name = value.getClass().getSimpleName();
+        String name = StoredNames.of(value.getClass());
         out.writeStartObject();
         out.writeFieldName(name);
         Objects.requireNonNull(records.get(name), name).write(value, out);
@@ -29,10 +29,11 @@ record SealedBinding(SortedMap<String, RecordBinding> records) implements Bindin
         }
         RecordBinding record = records.get(name);
         if (record == null) {
-            throw new Refusal("unknown type; use one of " + records.keySet() + ", or upgrade this build");
+            throw Refusal.unknown("unknown type; use one of " + records.keySet() + ", or upgrade this build");
         }
-        in.nextToken();
-        Object value = record.read(in, ignoresUnknownFields);
+        Object value = in.nextToken() == JsonToken.VALUE_NULL && acceptsNull
+                ? record.ofDefaults()
+                : record.read(in, ignoresUnknownFields);
         if (in.nextToken() != JsonToken.END_OBJECT) {
             throw new Refusal("a second field follows the type " + name + "; remove it");
         }

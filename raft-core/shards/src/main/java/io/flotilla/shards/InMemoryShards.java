@@ -5,31 +5,40 @@ import io.flotilla.shards.client.ShardCalls;
 import io.flotilla.shards.format.Delivery;
 import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.Failures;
+import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.Receiver;
 import io.flotilla.shards.format.Settlement;
 import io.flotilla.shards.format.ShardState;
 import io.flotilla.shards.host.PayloadChecks;
+import io.flotilla.shards.machine.LeaderWork;
 import io.flotilla.shards.machine.MemoryStore;
 import io.flotilla.shards.machine.ShardMachine;
 import io.flotilla.shards.machine.Step;
+import io.flotilla.shards.machine.TimerBacklog;
 import io.flotilla.shards.partition.EventTable;
 import io.flotilla.shards.partition.HiddenTotals;
 import io.flotilla.shards.partition.Outbox;
+import io.flotilla.shards.partition.ParkedMessages;
+import io.flotilla.shards.recording.LeaderMachine;
+import io.flotilla.shards.recording.OnePreparation;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a {@link PartitionMachine} for a unit test: in memory, without threads, on a clock that the test advances.
@@ -84,13 +93,25 @@ public final class InMemoryShards {
     private final ShardMachine machine;
     private final Shards shards = Shards.alone(this::send);
     private final MemoryStore store = new MemoryStore();
+    /** Its clock stands still, so a message waits until the next {@link #deliverMessages}. */
+    private final ParkedMessages failedReturns = new ParkedMessages(() -> 0);
+
     private int applicationVersion = Integer.MAX_VALUE;
     private long index;
     private long nowMs;
 
     private InMemoryShards(PartitionMachine application) {
         this.application = application;
-        this.machine = new ShardMachine(application, ShardMachine.Context.alone(GROUP));
+        LeaderWork work = new LeaderWork() {
+            @Override
+            public ParkedMessages parkedMessages() {
+                return failedReturns;
+            }
+        };
+        this.machine = new ShardMachine(
+                application,
+                ShardMachine.Context.alone(
+                        GROUP, () -> nowMs + store.state().clock.offsetMs(), work));
     }
 
     /** Returns a service without keys. */
@@ -99,11 +120,24 @@ public final class InMemoryShards {
         memory.apply(new Step.Enable(1).encode());
         memory.apply(new Step.Upgrade(0, 1, 1).encode());
         memory.apply(new Step.RaiseFormat(ShardState.NEWEST_FORMAT).encode());
+        if (machine instanceof LeaderMachine) {
+            memory.apply(new Step.RecordCalls().encode());
+        }
         memory.apply(new Step.Fence(1).encode());
         memory.apply(
                 new Step.Resolve(1, 0, Ranges.EMPTY, Ranges.EMPTY.with(0, Ranges.END, Ranges.IN), 1, false).encode());
         memory.setNow(Instant.parse("2020-01-01T00:00:00Z"));
         return memory;
+    }
+
+    /**
+     * As {@link #of(PartitionMachine)}, for {@link io.flotilla.entities.Entities}. A handler that throws fails only its
+     * call. A timer that fails is retried as the time advances, and a message by each {@link #deliverMessages}.
+     *
+     * @since 0.10
+     */
+    public static InMemoryShards of(Supplier<? extends PartitionMachine> machines) {
+        return of(machines.get());
     }
 
     /** The client, whose futures are complete when a call returns. Status and resizes fail with {@code Unsupported}. */
@@ -144,6 +178,10 @@ public final class InMemoryShards {
                 machine.onTimer(nextEntry(new byte[0]), store);
                 return true;
             });
+            byte[] fire = Opcode.FIRE.writer().number(TimerBacklog.MAX_TIMERS).toBytes();
+            while (HiddenTotals.read(store).hasPassedTimers()) {
+                apply(fire);
+            }
         }
         nowMs = endMs;
     }
@@ -158,27 +196,49 @@ public final class InMemoryShards {
      */
     public synchronized int deliverMessages() {
         int delivered = 0;
+        Set<ByteBuffer> failed = new HashSet<>();
+        failedReturns.reset(true);
         while (delivered < MAX_MESSAGES) {
             Receiver receiver = Receiver.of(store.state(), 0, HiddenTotals.read(store).fence, applicationVersion);
-            Outbox.Query query = new Outbox.Query(
-                    Ranges.EMPTY.with(0, Ranges.END, GROUP),
-                    Map.of(GROUP, receiver),
-                    group -> Outbox.Cursor.START.withLimit(Outbox.MAX_PAGE_MESSAGES),
-                    Set.of(),
-                    null,
-                    application);
-            Outbox.Page page = Outbox.read(store, store.state(), query).pages().get(GROUP);
-            if (page == null || page.items().isEmpty()) {
+            Outbox.Page page = nextPage(receiver, failed);
+            if (page == null) {
                 return delivered;
             }
             Result answer = apply(new Delivery(GROUP, 0, receiver.fence(), page.items()).encode());
-            List<Settlement> taken = page.settle(Delivery.Answer.decode(ShardCalls.open(GROUP, answer.data()))
-                    .verdicts());
+            List<Delivery.Verdict> verdicts = Delivery.Answer.decode(ShardCalls.open(GROUP, answer.data()))
+                    .verdicts();
+            List<Settlement> taken = page.settle(verdicts);
+            failed.addAll(page.entries(i -> verdicts.get(i).hasFailed()));
             apply(Settlement.encode(taken));
-            delivered += (int) taken.stream().filter(each -> !each.released()).count();
+            delivered += (int) taken.stream()
+                    .filter(each -> !each.released() && Outbox.valueOf(each, store, store.state()) == null)
+                    .count();
         }
         throw new IllegalStateException(
                 delivered + " messages were delivered, and more are pending; check for a chain that never ends");
+    }
+
+    /** The first page that has items, beyond the pairs whose messages have failed; null if there is none. */
+    private Outbox.@Nullable Page nextPage(Receiver receiver, Set<ByteBuffer> failed) {
+        for (Outbox.Cursor cursor = Outbox.Cursor.START; ; ) {
+            Outbox.Cursor limited = cursor.withLimit(Outbox.MAX_PAGE_MESSAGES);
+            Outbox.Query query = new Outbox.Query(
+                    Ranges.EMPTY.with(0, Ranges.END, GROUP),
+                    Map.of(GROUP, receiver),
+                    group -> limited,
+                    Set.of(),
+                    null,
+                    application,
+                    entry -> failed.contains(ByteBuffer.wrap(entry)) || failedReturns.isParked(entry));
+            Outbox.Page page = Outbox.read(store, store.state(), query).pages().get(GROUP);
+            if (page == null || !page.items().isEmpty()) {
+                return page;
+            }
+            cursor = page.nextCursor();
+            if (cursor.isStart()) {
+                return null;
+            }
+        }
     }
 
     /** Returns the undelivered events in order, which then count as delivered. */
@@ -221,13 +281,17 @@ public final class InMemoryShards {
     }
 
     private synchronized Result apply(byte[] command) {
-        return store.atomically(() -> machine.update(nextEntry(command), store));
+        OnePreparation batch = new OnePreparation(command, 1, nowMs);
+        if (machine.preparesCommands()) {
+            lookUp(batch);
+        }
+        return store.atomically(() -> machine.update(nextEntry(batch.result()), store));
     }
 
-    private Result lookUp(byte[] query) {
+    private Result lookUp(Object query) {
         try {
             return new Result(0, (byte[]) machine.lookup(query, store));
-        } catch (Exception e) {
+        } catch (Exception | StackOverflowError e) {
             throw new FlotillaException.LookupFailed(e);
         }
     }

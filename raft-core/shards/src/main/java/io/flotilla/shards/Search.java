@@ -96,6 +96,17 @@ public final class Search<Q, R> {
         return new Search<>(shards, Objects.requireNonNull(term, "term"), encoder, decoder, new Settings());
     }
 
+    /**
+     * Returns the same search for other types of queries and answers.
+     *
+     * @param queries may throw {@link FlotillaException}, which fails the page
+     * @param pages runs on the thread that completes a page, and must not block
+     * @since 0.10
+     */
+    public <P, A> Search<P, A> map(Function<P, Q> queries, Function<MatchPage<R>, MatchPage<A>> pages) {
+        return new Search<>(shards, term, queries.andThen(encoder), decoder.andThen(pages), settings);
+    }
+
     /** Starts at the highest sort key. */
     public Search<Q, R> descending() {
         return with(next -> next.descending = true);

@@ -106,7 +106,7 @@ public final class ShardInspector {
     /**
      * Lists the pending events and messages of all groups, and the returned messages, oldest first.
      *
-     * @param from null for the first page, which also has overdue timers, slow calls and busy keys, and then
+     * @param from null for the first page, which also has overdue and failed timers, slow calls and busy keys, and then
      *     {@link Backlog#next}
      */
     public CompletableFuture<Backlog> backlog(@Nullable Map<Long, byte[]> from, int limit, Duration timeout) {
@@ -141,7 +141,7 @@ public final class ShardInspector {
                         .findFirst()
                         .orElseThrow(() -> silent.isEmpty()
                                 ? new FlotillaException.InvalidRequest(
-                                        "no group has a pending event or message with the id " + id
+                                        "no group has a pending event, message or failed timer with the id " + id
                                                 + "; it may have been delivered, or be in transit")
                                 : Failures.retryLater("the groups that answer do not have the id " + id
                                         + ", and the groups " + silent.keySet() + " do not answer")));
@@ -157,7 +157,7 @@ public final class ShardInspector {
         byte[] cursor = found.item.cursor();
         byte[] command = Opcode.SKIP
                 .writer()
-                .key(Arrays.copyOf(cursor, cursor.length - 1))
+                .key(Arrays.copyOf(cursor, Math.max(0, cursor.length - 1)))
                 .bytes(found.item.name())
                 .toBytes();
         return caller.sessions().propose(found.group, command, timeout).thenApply(result -> {

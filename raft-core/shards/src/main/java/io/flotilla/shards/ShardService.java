@@ -16,7 +16,9 @@ import io.flotilla.shards.format.BackupHolds;
 import io.flotilla.shards.format.Failures;
 import io.flotilla.shards.format.Features;
 import io.flotilla.shards.format.FindQuery;
+import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.ShardLimits;
+import io.flotilla.shards.format.ShardState;
 import io.flotilla.shards.format.Survivors;
 import io.flotilla.shards.host.ClusterFacts;
 import io.flotilla.shards.host.LazyChecker;
@@ -41,6 +43,8 @@ import io.flotilla.shards.move.HoldExpiry;
 import io.flotilla.shards.move.MapDriver;
 import io.flotilla.shards.move.SourceDriver;
 import io.flotilla.shards.move.StepSize;
+import io.flotilla.shards.recording.LeaderMachine;
+import io.flotilla.shards.recording.RunningCall;
 import io.flotilla.shards.repair.Adoption;
 import io.flotilla.shards.repair.GroupUpgrade;
 import io.flotilla.shards.repair.Registration;
@@ -53,6 +57,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -136,16 +141,32 @@ public final class ShardService implements AutoCloseable {
                 : new CapacityCheck.ServerGauge(scheduler, disk::compactionBytes, disk::reclaimMore);
         this.undeliverable = settings.undeliverable;
         this.features = features;
-        this.adoption = new Adoption(features, scheduler);
         this.sink = new SinkCalls(
                 settings.sink,
                 settings.sinkTimeout,
                 scheduler,
                 () -> facts.clusterId().get());
         this.checker = features.equals(Features.OFF) ? new LazyChecker(machines) : machines.get();
+        this.adoption = new Adoption(features, checker instanceof LeaderMachine, scheduler);
+        if (disk != null) {
+            requireOwnKind(disk, checker instanceof LeaderMachine);
+        }
         this.factory = settings.stores.apply((group, replica) -> group == Shards.MAP_GROUP
                 ? new MapMachine(health.watch(group, new LeaderTask(scheduler, mapRounds())), () -> repairsOf(group))
                 : new ShardMachine(machines.get(), contextOf(group)));
+    }
+
+    /** Replicas that arrive later, or whose first entries a crash has lost, report the same problem themselves. */
+    private static void requireOwnKind(RocksDbStores stores, boolean hasEntities) {
+        if (stores.peek(Shards::isShard, RowKeys.state())
+                .filter(stored -> stored[0] <= ShardState.NEWEST_FORMAT)
+                .map(ShardState::decode)
+                .filter(state -> state.contradicts(true) || state.contradicts(false))
+                .findFirst()
+                .filter(state -> state.contradicts(hasEntities))
+                .isPresent()) {
+            throw new FlotillaException.BadDirectory(LeaderMachine.otherKind(hasEntities), null);
+        }
     }
 
     /**
@@ -409,7 +430,9 @@ public final class ShardService implements AutoCloseable {
                 new TimerBacklog(group, scheduler, () -> calls(limits.step())),
                 new LeaderClock(group, scheduler, this::host, limits.step()),
                 new RefusedIds(group, scheduler, this::host, limits.step()),
-                new LargeKeys(group, scheduler, this::host, limits));
+                new LargeKeys(group, scheduler, this::host, limits),
+                new RunningCall(scheduler::nowMs),
+                new AtomicReference<>(""));
         return new ShardMachine.Context(
                 group,
                 features,
@@ -419,6 +442,7 @@ public final class ShardService implements AutoCloseable {
                 query -> readable(group, query),
                 1,
                 scheduler::nowMs,
+                scheduler::wallClockMs,
                 // A replica serves only once the host is attached, and also after this service is closed.
                 () -> Objects.requireNonNull(host).maxMessageBytes(),
                 limits.heapBytesPerCall());
@@ -585,7 +609,11 @@ public final class ShardService implements AutoCloseable {
             return this;
         }
 
-        /** Returns a new service. Each host needs its own. */
+        /**
+         * Returns a new service. Each host needs its own.
+         *
+         * @throws FlotillaException.BadDirectory if only one of the stored service and this build has entities
+         */
         public ShardService build() {
             return new ShardService(this, features);
         }

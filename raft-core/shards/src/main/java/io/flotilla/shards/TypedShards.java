@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -39,15 +40,29 @@ public final class TypedShards<C, Q, R> {
 
     private final Shards shards;
     private final GroupCodec<C, Q, R> codec;
+    private final Function<FlotillaException.Rejected, R> rejections;
 
-    private TypedShards(Shards shards, GroupCodec<C, Q, R> codec) {
+    private TypedShards(Shards shards, GroupCodec<C, Q, R> codec, Function<FlotillaException.Rejected, R> rejections) {
+        this.rejections = Objects.requireNonNull(rejections, "rejections");
         this.shards = Objects.requireNonNull(shards, "shards");
         this.codec = Objects.requireNonNull(codec, "codec");
     }
 
     /** The result shares the routes of {@code shards}, and is cheap to create. */
     public static <C, Q, R> TypedShards<C, Q, R> of(Shards shards, GroupCodec<C, Q, R> codec) {
-        return new TypedShards<>(shards, codec);
+        return new TypedShards<>(shards, codec, rejection -> {
+            throw rejection;
+        });
+    }
+
+    /**
+     * Returns a client whose bulk loads turn an entity's rejection into a result. They then neither count it as a failure,
+     * nor hold back the later commands of its key.
+     *
+     * @since 0.10
+     */
+    public TypedShards<C, Q, R> loadingRejectionsAs(Function<FlotillaException.Rejected, R> result) {
+        return new TypedShards<>(shards, codec, result);
     }
 
     /** As {@link Shards#propose(byte[], byte[], Duration)}. */
@@ -215,10 +230,17 @@ public final class TypedShards<C, Q, R> {
                     RowKeys.hash(routingKey),
                     (long) routingKey.length + payload.length + CALL_OVERHEAD_BYTES,
                     left -> Failures.checked(() -> shards.propose(routingKey, requestId, version, payload, left))
-                            .thenApply(this::decodeResult));
+                            .thenApply(this::decodeResult)
+                            .exceptionallyCompose(this::recover));
         } catch (FlotillaException e) {
             return new BulkLoad.Request<>(0, 0, left -> CompletableFuture.failedFuture(e));
         }
+    }
+
+    private CompletableFuture<R> recover(Throwable failure) {
+        return Failures.cause(failure) instanceof FlotillaException.Rejected rejection
+                ? CompletableFuture.completedFuture(rejection).thenApply(rejections)
+                : CompletableFuture.failedFuture(failure);
     }
 
     private int versionOf(C command) {

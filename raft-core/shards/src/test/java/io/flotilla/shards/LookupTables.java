@@ -6,6 +6,7 @@ import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.ShardState;
 import io.flotilla.shards.partition.HiddenKeys;
 import io.flotilla.shards.partition.HiddenTotals;
+import io.flotilla.shards.partition.RecordedTimers;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Map;
@@ -44,9 +45,14 @@ final class LookupTables {
             }
         }
         HiddenTotals stored = HiddenTotals.read(store);
+        // Timer entries pass over the timers that wait for the leader, which must then find the first one.
+        boolean leaderKnows = stored.hasPassedTimers()
+                && RecordedTimers.due(store, stored.nextDeadlineMs - 1, 1).stream()
+                        .anyMatch(first -> first.deadlineMs() == totals.nextDeadlineMs);
         if (!expected.isEmpty()) {
             return expected.size() + " rows have no entry";
-        } else if (!stored.toStatus().equals(totals.toStatus()) || stored.nextDeadlineMs > totals.nextDeadlineMs) {
+        } else if (!stored.toStatus().equals(totals.toStatus())
+                || (stored.nextDeadlineMs > totals.nextDeadlineMs && !leaderKnows)) {
             return "the totals are " + stored.toStatus() + " from " + stored.nextDeadlineMs + " ms, not "
                     + totals.toStatus() + " from " + totals.nextDeadlineMs + " ms";
         }

@@ -235,7 +235,8 @@ enum Mistake {
                             outbox.cursors(),
                             outbox.claimed(),
                             null,
-                            outbox.checker()));
+                            outbox.checker(),
+                            outbox.parked()));
         }
         if (this == NONE || !Shards.isShard(group) || !(right instanceof byte[] answer)) {
             return right;

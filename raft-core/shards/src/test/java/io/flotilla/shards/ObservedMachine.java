@@ -11,6 +11,8 @@ import io.flotilla.statemachine.LeaderAware;
 import io.flotilla.statemachine.ReserveUse;
 import io.flotilla.statemachine.Result;
 import io.flotilla.statemachine.TimedStateMachine;
+import io.flotilla.statemachine.managed.Preparation;
+import io.flotilla.statemachine.managed.Preparing;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Callable;
 import java.util.function.BiConsumer;
@@ -26,8 +28,9 @@ record ObservedMachine(
         RocksDbStateMachine machine,
         Around around,
         AfterLookup afterLookup,
+        AroundPreparing aroundPreparing,
         BiConsumer<byte[], ReadView> onHotKey)
-        implements RocksDbStateMachine.Timed, LeaderAware {
+        implements RocksDbStateMachine.Timed, LeaderAware, Preparing {
     /** The query for the whole store, which {@link MemoryStore#decode} reads. */
     static final byte DUMP = 99;
 
@@ -44,6 +47,17 @@ record ObservedMachine(
         Object answer(long group, Object query, ReadView store, @Nullable Object right);
     }
 
+    /** Surrounds the preparing of each batch, on the leader. */
+    @FunctionalInterface
+    interface AroundPreparing {
+        void prepare(long group, Preparation batch, ReadView store, Prepare prepare) throws Exception;
+    }
+
+    @FunctionalInterface
+    interface Prepare {
+        void run(Preparation batch, ReadView store) throws Exception;
+    }
+
     @Override
     public Result update(Command command, WriteView store) throws Exception {
         Result result = around.update(group, command, store, () -> machine.update(command, store));
@@ -54,9 +68,18 @@ record ObservedMachine(
     @Override
     public @Nullable Object lookup(Object query, ReadView store) throws Exception {
         showHotKey(store);
+        if (query instanceof Preparation batch) {
+            aroundPreparing.prepare(group, batch, store, machine::lookup);
+            return null;
+        }
         return query instanceof byte[] bytes && bytes.length == 1 && bytes[0] == DUMP
                 ? MemoryStore.encode(store)
                 : afterLookup.answer(group, query, store, machine.lookup(query, store));
+    }
+
+    @Override
+    public boolean preparesCommands() {
+        return Preparing.isUsedBy(machine);
     }
 
     @Override

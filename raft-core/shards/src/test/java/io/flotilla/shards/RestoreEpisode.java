@@ -30,16 +30,12 @@ record RestoreEpisode(ShardRun run, ShardStage cluster, Workload workload, Featu
         try {
             cluster.await(cluster.on("h1").acknowledgeRepair(TIMEOUT)); // a backup keeps an earlier warning
             long startMs = cluster.stage.nowMs();
-            Map<Long, Path> exports = export(directory);
+            Map<Long, Path> exports = export(cluster, directory);
             restored.features = cluster.features;
             restored.applicationVersion = cluster.applicationVersion;
             FeatureChecks next = checks.continueIn(restored);
             Bank restoredBank = bank.continueIn(restored);
-            exports.forEach((group, file) -> MEMBERS.forEach((replica, id) -> {
-                try (StoppedHost host = restored.stage.stopped(id)) {
-                    host.importSnapshot(GroupConfig.founding(group, replica, MEMBERS), file);
-                }
-            }));
+            importInto(restored, exports);
             restored.bootstrap();
             Shards shards = restored.on("h1");
             var unused = shards.startResize(1 + (int) (seed % 5), TIMEOUT);
@@ -61,7 +57,15 @@ record RestoreEpisode(ShardRun run, ShardStage cluster, Workload workload, Featu
         }
     }
 
-    private Map<Long, Path> export(Path directory) {
+    static void importInto(ShardStage restored, Map<Long, Path> exports) {
+        exports.forEach((group, file) -> MEMBERS.forEach((replica, id) -> {
+            try (StoppedHost host = restored.stage.stopped(id)) {
+                host.importSnapshot(GroupConfig.founding(group, replica, MEMBERS), file);
+            }
+        }));
+    }
+
+    static Map<Long, Path> export(ShardStage cluster, Path directory) {
         Map<Long, Path> exports = new TreeMap<>();
         ShardService service = cluster.service("h1");
         try {
@@ -93,7 +97,7 @@ record RestoreEpisode(ShardRun run, ShardStage cluster, Workload workload, Featu
         return exports;
     }
 
-    private static Path temporaryDirectory() {
+    static Path temporaryDirectory() {
         try {
             return Files.createTempDirectory("shards-backup");
         } catch (IOException e) {
@@ -102,7 +106,7 @@ record RestoreEpisode(ShardRun run, ShardStage cluster, Workload workload, Featu
     }
 
     /** A replica or a key has moved during the backup, or its hold has lapsed. */
-    private static final class MovedMeanwhile extends RuntimeException {
+    static final class MovedMeanwhile extends RuntimeException {
         private static final long serialVersionUID = 1;
 
         MovedMeanwhile(@Nullable Throwable cause) {

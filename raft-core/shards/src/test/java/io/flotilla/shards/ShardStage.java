@@ -67,6 +67,10 @@ final class ShardStage {
     KeyAccess keys = (request, key) -> {};
     int applicationVersion;
     Supplier<PartitionMachine> machines = Lists::new;
+    /** By host, for builds that differ. */
+    Function<String, PartitionMachine> machinesOf = id -> machines.get();
+
+    ObservedMachine.AroundPreparing aroundPreparing = (group, batch, store, prepare) -> prepare.run(batch, store);
     Features features = Features.NEW_SERVICE;
 
     @Nullable
@@ -124,7 +128,7 @@ final class ShardStage {
             ShardService.Builder builder = new ShardService.Builder(
                             maker -> factory(id, (group, replica) -> observe(group, maker.make(group, replica))),
                             null,
-                            () -> machines.get())
+                            () -> machinesOf.apply(id))
                     .groups(firstGroups)
                     .sinkTimeout(SINK_TIMEOUT)
                     .scheduler(time);
@@ -272,6 +276,7 @@ final class ShardStage {
                     return update.call();
                 }),
                 (g, query, store, right) -> afterLookup.answer(g, query, store, right),
+                (g, batch, store, prepare) -> aroundPreparing.prepare(g, batch, store, prepare),
                 onHotKey);
     }
 

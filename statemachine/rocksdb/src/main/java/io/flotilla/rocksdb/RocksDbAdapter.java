@@ -12,6 +12,7 @@ import io.flotilla.statemachine.Result;
 import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.StoppedException;
 import io.flotilla.statemachine.StorageFullException;
+import io.flotilla.statemachine.managed.Preparing;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -21,7 +22,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Runs a {@link RocksDbStateMachine} on the database in its replica's directory. */
-class RocksDbAdapter implements DirectoryStateMachine {
+class RocksDbAdapter implements DirectoryStateMachine, Preparing {
     private final RocksDbStateMachine machine;
     private final RocksDbStores stores;
     private volatile @Nullable Database database;
@@ -79,6 +80,11 @@ class RocksDbAdapter implements DirectoryStateMachine {
     public final long unflushedBytes() {
         Database open = database;
         return open == null ? 0 : open.unwrittenBytes();
+    }
+
+    @Override
+    public final boolean preparesCommands() {
+        return Preparing.isUsedBy(machine);
     }
 
     @Override

@@ -7,7 +7,9 @@ import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
 import org.rocksdb.Cache;
@@ -180,6 +182,17 @@ public final class RocksDbStores implements AutoCloseable {
                 root,
                 (group, replica) -> OptionalInterfaces.adapt(
                         Objects.requireNonNull(maker.make(group, replica), "the maker returned null"), this));
+    }
+
+    /**
+     * Reads one key from stored replicas before they are started, and changes no file. A replica that cannot be read,
+     * or lacks the key, is left out. A crash may have lost the newest value. The stream is lazy, and blocks.
+     *
+     * @param groups the groups to read
+     * @since 0.10
+     */
+    public Stream<byte[]> peek(LongPredicate groups, byte[] key) {
+        return StoredReplicas.values(root, groups, key);
     }
 
     /**

@@ -37,6 +37,11 @@ abstract class ManagedBatching<C> implements ManagedStateMachine {
     abstract void save(C context, OutputStream out, SnapshotFiles files, StopSignal stop) throws Exception;
 
     @Override
+    public boolean preparesCommands() {
+        return Preparing.isUsedBy(user);
+    }
+
+    @Override
     public @Nullable LeaderAware leaderAware() {
         return user instanceof LeaderAware ? optional : null;
     }

@@ -117,6 +117,11 @@ public final class ManagedDirectory implements ManagedStateMachine {
     }
 
     @Override
+    public boolean preparesCommands() {
+        return instance.managed.preparesCommands();
+    }
+
+    @Override
     public @Nullable LeaderAware leaderAware() {
         return instance.managed.leaderAware();
     }

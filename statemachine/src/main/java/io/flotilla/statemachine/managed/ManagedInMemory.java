@@ -80,6 +80,11 @@ public final class ManagedInMemory implements ManagedStateMachine {
     }
 
     @Override
+    public boolean preparesCommands() {
+        return Preparing.isUsedBy(machine);
+    }
+
+    @Override
     public @Nullable LeaderAware leaderAware() {
         return machine instanceof LeaderAware ? optional : null;
     }

@@ -61,6 +61,11 @@ public interface ManagedStateMachine extends AutoCloseable {
         return null;
     }
 
+    /** See {@link Preparing}. Thread safe. */
+    default boolean preparesCommands() {
+        return false;
+    }
+
     /** Makes applied commands durable. Does nothing for an in-memory state machine. */
     void sync() throws Exception;
 

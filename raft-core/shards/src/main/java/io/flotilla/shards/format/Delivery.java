@@ -29,11 +29,16 @@ public record Delivery(long group, int repairs, long fence, List<Item> items) {
      * The receiver's outcome for one item.
      *
      * @param taken false if the item must be sent again
-     * @param refusal why the message will never be applied; empty if it was applied
+     * @param refusal why the message will never be applied; empty if it was applied. If the item is not taken: how
+     *     its handler has failed; empty if it has not
      */
     public record Verdict(boolean taken, String refusal) {
         public static final Verdict WAIT = new Verdict(false, "");
         public static final Verdict DONE = new Verdict(true, "");
+
+        public boolean hasFailed() {
+            return !taken && !refusal.isEmpty();
+        }
 
         public static Verdict refused(String reason) {
             return new Verdict(true, reason);
@@ -51,8 +56,12 @@ public record Delivery(long group, int repairs, long fence, List<Item> items) {
         /** Precedes {@code busyMs}. Release 0.9 reads both as a verdict after the last item, and ignores it. */
         private static final int BUSY = 2;
 
-        public Answer withBusyMs(long ms) {
-            return new Answer(receiver, verdicts, tookMs, ms);
+        /** Marks a verdict that {@linkplain Verdict#hasFailed has failed}. Only a group that records calls has any. */
+        private static final int FAILED = 3;
+
+        /** @param preparedMs how long the leader has needed to prepare the attempt */
+        public Answer withTimes(long preparedMs, long newBusyMs) {
+            return new Answer(receiver, verdicts, tookMs + preparedMs, newBusyMs);
         }
 
         public static Answer decode(byte[] bytes) {
@@ -67,7 +76,7 @@ public record Delivery(long group, int repairs, long fence, List<Item> items) {
                 if (mark == BUSY) {
                     busyMs = new Wire.Reader(in.bytes()).number();
                 } else {
-                    verdicts.add(mark == 0 ? Verdict.WAIT : new Verdict(true, in.text()));
+                    verdicts.add(mark == 0 ? Verdict.WAIT : new Verdict(mark != FAILED, in.text()));
                 }
             }
             return new Answer(receiver, verdicts, tookMs, busyMs);
@@ -76,8 +85,8 @@ public record Delivery(long group, int repairs, long fence, List<Item> items) {
         public byte[] encode() {
             Wire.Writer out = receiver.write(Opcode.DELIVER.writer()).number(tookMs);
             for (Verdict verdict : verdicts) {
-                out.flag(verdict.taken);
-                if (verdict.taken) {
+                out.unsignedByte(verdict.hasFailed() ? FAILED : verdict.taken ? 1 : 0);
+                if (verdict.taken || verdict.hasFailed()) {
                     out.text(verdict.refusal);
                 }
             }
@@ -121,6 +130,20 @@ public record Delivery(long group, int repairs, long fence, List<Item> items) {
             all.add(own);
         }
         return all;
+    }
+
+    /** The attempt as a {@link RecordedEntry} has it. */
+    public Delivery withoutPayloads() {
+        byte[] none = {};
+        return new Delivery(
+                group,
+                repairs,
+                fence,
+                items.stream()
+                        .map(item -> item.kind == Kind.MESSAGE
+                                ? new Item(item.kind, item.id, item.from, item.to, item.version, none)
+                                : item)
+                        .toList());
     }
 
     /** Decodes the bytes after {@link Opcode#DELIVER}. */

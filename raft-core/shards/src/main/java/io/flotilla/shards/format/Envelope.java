@@ -6,11 +6,16 @@ import io.flotilla.FlotillaException;
 import io.flotilla.LeaderInfo;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The framing of users' commands and queries, and of all answers. An answer without data is null. */
 public final class Envelope {
     public static final int MAX_RETENTION_SECONDS = 30 * 24 * 3_600;
+
+    /** The longest reason of a recorded failure. */
+    public static final int MAX_REASON_CHARS = 1_000;
 
     private static final byte[] NO_ID = {};
     private static final byte DATA = 0;
@@ -18,6 +23,9 @@ public final class Envelope {
     private static final byte ERROR = 2;
     private static final byte UNSUPPORTED = 3;
     private static final byte REUSED_ID = 4;
+    private static final byte REJECTED = 5;
+    private static final byte FAILED = 6;
+    private static final Pattern REJECTION = Pattern.compile("([A-Za-z0-9._-]{1,64})(?:: (.*))?", Pattern.DOTALL);
     private static final String REUSED_ID_MESSAGE =
             "this key has applied another command under the same request id, and that stays applied;"
                     + " if this is a repetition, send exactly the first attempt's bytes. A new id would apply it a second time";
@@ -110,6 +118,37 @@ public final class Envelope {
         return format3 ? marked(REUSED_ID, REUSED_ID_MESSAGE.getBytes(UTF_8)) : error(REUSED_ID_OF_FORMAT_2);
     }
 
+    /** The application has rejected the call. The text is the code, and then any other message after a colon. */
+    public static byte[] rejection(FlotillaException.Rejected rejection) {
+        String message = Failures.shorten(String.valueOf(rejection.getMessage()));
+        return marked(
+                REJECTED,
+                (rejection.code() + (message.equals(rejection.code()) ? "" : ": " + message)).getBytes(UTF_8));
+    }
+
+    /** Reads the text of a {@link #rejection}. */
+    public static FlotillaException.Rejected rejectionOf(String text) {
+        Matcher parts = REJECTION.matcher(text);
+        return parts.matches()
+                ? new FlotillaException.Rejected(parts.group(1), parts.group(parts.group(2) == null ? 1 : 2))
+                : new FlotillaException.Rejected("undeliverable", text);
+    }
+
+    /** The application has thrown an unexpected exception. */
+    public static byte[] failure(String message) {
+        return marked(FAILED, message.getBytes(UTF_8));
+    }
+
+    /** The start of the text of a result that is no answer. It is never empty. */
+    public static String reasonOf(byte[] result) {
+        return result.length < 2 ? "unknown" : Failures.shorten(new String(result, 1, result.length - 1, UTF_8));
+    }
+
+    /** Whether this is an answer or a rejection, so that the call must not run again. */
+    public static boolean isFinal(byte @Nullable [] result) {
+        return result == null || (result.length > 0 && (result[0] == DATA || result[0] == REJECTED));
+    }
+
     /** Whether this is the result of {@link #answer}. */
     public static boolean isAnswer(byte @Nullable [] answer) {
         return answer == null || (answer.length > 0 && answer[0] == DATA);
@@ -131,9 +170,12 @@ public final class Envelope {
             if (mark == REUSED_ID || message.equals(REUSED_ID_OF_FORMAT_2)) {
                 throw new FlotillaException.RequestIdReused(REUSED_ID_MESSAGE);
             }
-            throw mark == UNSUPPORTED
-                    ? new FlotillaException.Unsupported(message)
-                    : new FlotillaException.InvalidRequest(message);
+            throw switch (mark) {
+                case UNSUPPORTED -> new FlotillaException.Unsupported(message);
+                case REJECTED -> rejectionOf(message);
+                case FAILED -> new FlotillaException.CallFailed(message);
+                default -> new FlotillaException.InvalidRequest(message);
+            };
         }
         return rest;
     }

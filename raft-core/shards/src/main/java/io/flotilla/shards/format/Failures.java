@@ -18,7 +18,11 @@ public final class Failures {
 
     /** Truncates a text from the application. */
     public static String shorten(String reason) {
-        return reason.substring(0, Math.min(reason.length(), MAX_REASON_CHARS));
+        return shorten(reason, MAX_REASON_CHARS);
+    }
+
+    public static String shorten(String reason, int maxChars) {
+        return reason.substring(0, Math.min(reason.length(), maxChars));
     }
 
     /** @param remedy the call that continues after the key */

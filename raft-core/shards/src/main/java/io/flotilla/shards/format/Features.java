@@ -21,6 +21,9 @@ package io.flotilla.shards.format;
  * then returns to its sender, a receiver keeps its log of releases by age, and a call that needs heap in proportion to
  * its key is refused. Until then, entries do what they did in release 0.9, so no command waits for it.
  *
+ * <p><b>Recorded calls</b> are chosen when a service is created. Each group gets format 4 and {@code Step.RecordCalls}
+ * before its first keys. What an entry does depends on that stored flag alone, and never on the build.
+ *
  * @param version the application version that an enabled group requires; 0 for a new service, and {@link #NONE} if the
  *     service enables nothing by itself
  */

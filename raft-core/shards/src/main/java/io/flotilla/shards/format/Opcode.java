@@ -80,10 +80,14 @@ public enum Opcode {
     RAISE_FORMAT(39, COMMAND, SERVERS, 3, MOST, RUNS),
     MARK_SIZE(40, COMMAND, SERVERS, 4, MOST, RUNS),
     FORGET_RELEASES(41, COMMAND, SERVERS, 4, MOST, RUNS),
+    RECORD_CALLS(42, COMMAND, SERVERS, 4, MOST, RUNS),
+
+    /** A {@link RecordedEntry}. The rules of the command within it apply. */
+    RECORDED(43, COMMAND, SERVERS, 4, NONE, RUNS),
 
     /** Deletes an event or a message: its arrival, and its id as text. */
     SKIP(29, COMMAND, admin("skip"), 3, MOST, REFUSED),
-    /** Fires the timers that are due, up to a count. */
+    /** Fires the timers that are due, up to a count. In a {@link RecordedEntry}, those timers follow. */
     FIRE(30, COMMAND, SERVERS, 3, HALF, RUNS),
     /** A {@code Renewal}: the seconds to keep all ids, then each id's routing key, the id, and its retention. */
     RENEW(31, COMMAND, SERVERS, 3, MOST, RUNS),

@@ -81,7 +81,7 @@ public final class RowKeys {
         return text.append('"').toString();
     }
 
-    private static MessageDigest newDigest() {
+    static MessageDigest newDigest() {
         try {
             return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {

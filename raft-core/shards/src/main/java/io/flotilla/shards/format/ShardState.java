@@ -122,6 +122,9 @@ public final class ShardState {
     /** Some of the hashes whose partitions are too large to move. Only status reads them. */
     public List<Long> largeHashes = List.of();
 
+    /** Whether only the leader runs the application, and the entries have {@link Recording}s. It needs format 4. */
+    public boolean recordsCalls;
+
     /** Null stands for a new group. */
     public static ShardState decode(byte @Nullable [] bytes) {
         ShardState state = new ShardState();
@@ -172,6 +175,7 @@ public final class ShardState {
         if (in.hasMore()) {
             state.laterFormat = in.count();
             state.largeHashes = List.copyOf(in.numbers());
+            state.recordsCalls = in.hasMore() && in.flag();
         }
         return state;
     }
@@ -225,6 +229,9 @@ public final class ShardState {
         if (isFormat4()) {
             out.number(laterFormat).numbers(largeHashes);
         }
+        if (recordsCalls) {
+            out.flag(true);
+        }
         return out.toBytes();
     }
 
@@ -236,6 +243,11 @@ public final class ShardState {
     /** Whether the group applies entries by the rules of release 0.9 or later, which include messages. */
     public boolean isFormat3() {
         return epoch != 0;
+    }
+
+    /** Whether the group is known to be for the other kind of application. A group without keys may still change. */
+    public boolean contradicts(boolean applicationIsRecorded) {
+        return recordsCalls != applicationIsRecorded && (recordsCalls || held().sizeOf(Ranges.IN) > 0);
     }
 
     public boolean isHeld() {

@@ -27,11 +27,16 @@ public final class Wire {
     }
 
     public static final class Writer {
-        private ByteBuffer out = ByteBuffer.allocate(128);
+        private ByteBuffer out;
 
         /** Starts with the byte that names a kind or a format. */
         public Writer(int first) {
-            out.put((byte) first);
+            this(first, 128);
+        }
+
+        /** @param expectedBytes at least 1; the writer grows beyond it */
+        public Writer(int first, int expectedBytes) {
+            out = ByteBuffer.allocate(expectedBytes).put((byte) first);
         }
 
         public Writer number(long value) {

@@ -138,6 +138,8 @@ public final class ShardHealth {
         });
         shards.forEach((group, all) -> Stream.of(
                         all.adoption().obstacleFor(STALLED_MS),
+                        all.otherApplication().get(),
+                        all.runningCall().problem(),
                         all.events().problem(),
                         all.messages().problem())
                 .filter(line -> !line.isEmpty())

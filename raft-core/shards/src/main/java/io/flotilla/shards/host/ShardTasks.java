@@ -10,8 +10,11 @@ import io.flotilla.shards.machine.LeaderWork;
 import io.flotilla.shards.machine.RefusedIds;
 import io.flotilla.shards.machine.TimerBacklog;
 import io.flotilla.shards.messages.MessageRelay;
+import io.flotilla.shards.partition.ParkedMessages;
+import io.flotilla.shards.recording.RunningCall;
 import io.flotilla.shards.repair.GroupUpgrade;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 
 /** The tasks of a replica of a group with keys. */
@@ -25,7 +28,9 @@ public record ShardTasks(
         TimerBacklog timers,
         LeaderClock clock,
         RefusedIds refused,
-        LargeKeys largeKeys)
+        LargeKeys largeKeys,
+        RunningCall runningCall,
+        AtomicReference<String> otherApplication)
         implements LeaderWork {
     @Override
     public void start(long term) {
@@ -93,6 +98,21 @@ public record ShardTasks(
     @Override
     public void onTimers(int fired, long tookMs, boolean moreDue) {
         timers.onFired(fired, tookMs, moreDue);
+    }
+
+    @Override
+    public void onTimersDue(boolean due) {
+        timers.onRecordedTimers(due);
+    }
+
+    @Override
+    public void onOtherApplication(String problem) {
+        otherApplication.set(problem);
+    }
+
+    @Override
+    public ParkedMessages parkedMessages() {
+        return messages.parked();
     }
 
     @Override

@@ -3,6 +3,8 @@ package io.flotilla.shards.machine;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.Wire;
 import io.flotilla.shards.partition.MeasuredWrites;
+import io.flotilla.shards.partition.ParkedMessages;
+import io.flotilla.shards.recording.RunningCall;
 import java.util.List;
 
 /** The background work of a group's leader, as its state machine sees it. No method blocks. */
@@ -37,6 +39,22 @@ public interface LeaderWork extends MeasuredWrites.Listener {
 
     /** An entry has fired timers, in format 3. */
     default void onTimers(int timers, long tookMs, boolean moreDue) {}
+
+    /** Follows each batch of entries in a group that records its calls: whether timers wait for the leader. */
+    default void onTimersDue(boolean due) {}
+
+    /** The group's state is for the other kind of application. */
+    default void onOtherApplication(String problem) {}
+
+    /** Called once. */
+    default ParkedMessages parkedMessages() {
+        return new ParkedMessages(() -> 0);
+    }
+
+    /** Called once. */
+    default RunningCall runningCall() {
+        return new RunningCall(() -> 0);
+    }
 
     /**
      * The leader has refused an {@code Opcode.EXTENDED} for lack of disk space, in format 3. The reader is positioned

@@ -88,6 +88,8 @@ public record MapMachine(LeaderTask task, IntSupplier repairs) implements RocksD
                         SET_CLOCK,
                         RAISE_FORMAT,
                         MARK_SIZE,
+                        RECORD_CALLS,
+                        RECORDED,
                         FORGET_RELEASES -> throw Opcode.unknown(kind);
             };
         } catch (Wire.Malformed e) {

@@ -12,6 +12,7 @@ import io.flotilla.statemachine.StateMachine;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.TimedStateMachine;
+import io.flotilla.statemachine.managed.Preparing;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -21,7 +22,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Runs one of the module's state machines on a {@link MemoryStore}. */
-public final class MemoryReplica implements StateMachine, TimedStateMachine, LeaderAware {
+public final class MemoryReplica implements StateMachine, TimedStateMachine, LeaderAware, Preparing {
     private final RocksDbStateMachine machine;
     private MemoryStore store = new MemoryStore();
     private long timeMs;
@@ -43,6 +44,11 @@ public final class MemoryReplica implements StateMachine, TimedStateMachine, Lea
     @Override
     public @Nullable Object lookup(Object query) throws Exception {
         return StateHash.QUERY.equals(query) ? RowKeys.sha256(MemoryStore.encode(store)) : machine.lookup(query, store);
+    }
+
+    @Override
+    public boolean preparesCommands() {
+        return Preparing.isUsedBy(machine);
     }
 
     @Override

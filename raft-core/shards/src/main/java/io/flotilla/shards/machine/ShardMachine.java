@@ -1,5 +1,6 @@
 package io.flotilla.shards.machine;
 
+import io.flotilla.FlotillaException;
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.rocksdb.RocksDbStateMachine;
 import io.flotilla.rocksdb.WriteView;
@@ -14,6 +15,7 @@ import io.flotilla.shards.format.FindQuery;
 import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.Receiver;
+import io.flotilla.shards.format.RecordedEntry;
 import io.flotilla.shards.format.Report;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.SearchQuery;
@@ -23,6 +25,7 @@ import io.flotilla.shards.format.ShardState;
 import io.flotilla.shards.format.Wire;
 import io.flotilla.shards.partition.Ages;
 import io.flotilla.shards.partition.CallWatch;
+import io.flotilla.shards.partition.Calls;
 import io.flotilla.shards.partition.Deadlines;
 import io.flotilla.shards.partition.EventTable;
 import io.flotilla.shards.partition.HiddenRows;
@@ -33,22 +36,31 @@ import io.flotilla.shards.partition.KeyScans;
 import io.flotilla.shards.partition.MeasuredWrites;
 import io.flotilla.shards.partition.OrderedScan;
 import io.flotilla.shards.partition.Outbox;
+import io.flotilla.shards.partition.OutsideLimits;
 import io.flotilla.shards.partition.PageLookups;
+import io.flotilla.shards.partition.ParkedMessages;
 import io.flotilla.shards.partition.PartitionUpdates;
 import io.flotilla.shards.partition.PartitionView;
+import io.flotilla.shards.partition.RecordedTimers;
 import io.flotilla.shards.partition.Renewal;
+import io.flotilla.shards.partition.Replays;
 import io.flotilla.shards.partition.Scope;
+import io.flotilla.shards.recording.LeaderMachine;
+import io.flotilla.shards.recording.Preparer;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.CommandFailedException;
 import io.flotilla.statemachine.LeaderAware;
 import io.flotilla.statemachine.ReserveUse;
 import io.flotilla.statemachine.Result;
 import io.flotilla.statemachine.TimedStateMachine;
+import io.flotilla.statemachine.managed.Preparation;
+import io.flotilla.statemachine.managed.Preparing;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.IntFunction;
@@ -58,7 +70,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The state machine of a group with partitions. It checks ownership when a command, a timer or a query runs. */
-public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAware {
+public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAware, Preparing {
     private static final int MEASURED_RANGES = 8;
     private static final int EXACT_BYTES = 1 << 20;
 
@@ -70,6 +82,7 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
      * @param readableKeys the keys that a search may return
      * @param roundingMs by how much a timestamp may be below the true group time
      * @param clockMs for measurements, on which no state may depend
+     * @param wallClockMs for the calls that the leader records
      * @param heapBytesPerCall see {@link ShardLimits#heapBytesPerCall}
      */
     public record Context(
@@ -81,19 +94,25 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
             Function<FindQuery, Predicate<byte[]>> readableKeys,
             int roundingMs,
             LongSupplier clockMs,
+            LongSupplier wallClockMs,
             IntSupplier maxAnswerBytes,
             long heapBytesPerCall) {
         /** For a group without a host, on an exact clock. */
         public static Context alone(long group) {
+            return alone(group, () -> 0, LeaderWork.NONE);
+        }
+
+        public static Context alone(long group, LongSupplier wallClockMs, LeaderWork work) {
             return new Context(
                     group,
                     Features.OFF,
-                    LeaderWork.NONE,
+                    work,
                     () -> 0,
                     format -> Optional.empty(),
                     query -> key -> true,
                     0,
                     () -> 0,
+                    wallClockMs,
                     () -> Integer.MAX_VALUE,
                     ShardLimits.DEFAULT.heapBytesPerCall());
         }
@@ -110,6 +129,10 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
     private final CallWatch calls;
     private final Ages ages;
     private final Scope.Replica replica;
+    private final ParkedMessages parked;
+    /** Null unless the application is a {@link LeaderMachine}. */
+    private final @Nullable Preparer preparer;
+
     private volatile Decoded decoded = new Decoded(null, new ShardState());
     /** The time that this replica has spent on deliveries. Only updates use it. */
     private long deliveryMs;
@@ -123,12 +146,24 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
         this.replica = new Scope.Replica(
                 context.group, context.roundingMs, context.heapBytesPerCall, context.work::onClockUse);
         this.deadlines = new Deadlines(application, calls, key -> requireNoOlderMember(key, 3));
+        this.parked = context.work.parkedMessages();
+        this.preparer = application instanceof LeaderMachine recorded
+                ? new Preparer(context.group, recorded, calls, context.work.runningCall(), context.wallClockMs)
+                : null;
+    }
+
+    @Override
+    public boolean preparesCommands() {
+        return preparer != null;
     }
 
     @Override
     public Result update(Command command, WriteView store) {
+        return update(new Wire.Reader(command.copyBytes()), RecordedEntry.NONE, command, store);
+    }
+
+    private Result update(Wire.Reader in, RecordedEntry recorded, Command command, WriteView store) {
         try {
-            Wire.Reader in = new Wire.Reader(command.copyBytes());
             int kind = in.unsignedByte();
             Opcode opcode = Opcode.of(kind);
             if (opcode == null || !opcode.isFor(false, true)) {
@@ -137,11 +172,13 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
                 return Result.of(Envelope.refusal());
             }
             return switch (opcode) {
-                case USER, EXTENDED -> updatePartition(Envelope.readHeader(opcode, in), in, command, measured(store));
+                case USER, EXTENDED ->
+                    updatePartition(Envelope.readHeader(opcode, in), in, recorded, command, measured(store));
                 case DELIVERED -> deleteEvents(in.rest(), command, store);
-                case DELIVER -> deliver(Delivery.read(in), command, measured(store));
-                case SETTLE -> settle(Settlement.readAll(in), command, measured(store));
-                case FIRE -> fire((int) in.number(1, Integer.MAX_VALUE), command, store);
+                case DELIVER -> deliver(Delivery.read(in), recorded, command, measured(store));
+                case SETTLE -> settle(Settlement.readAll(in), recorded, command, measured(store));
+                case FIRE -> fire(in, recorded, command, store);
+                case RECORDED -> replay(in, recorded, command, store);
                 case RENEW -> renew(in, command, store);
                 case SKIP -> skip(in.key(), in.text(), command, store);
                 case EXPECT,
@@ -160,6 +197,7 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
                         SET_CLOCK,
                         RAISE_FORMAT,
                         MARK_SIZE,
+                        RECORD_CALLS,
                         FORGET_RELEASES -> apply(Step.decode(kind, in), command, store);
                 case LIST,
                         STATE,
@@ -197,9 +235,11 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
     @Override
     public long nextDeadlineMs(ReadView store) {
         ShardState state = shared(store);
-        return state.hasFeatures() && state.isReconciled()
-                ? HiddenTotals.read(store).nextDeadlineMs
-                : TimedStateMachine.NO_DEADLINE;
+        HiddenTotals totals = state.hasFeatures() && state.isReconciled() ? HiddenTotals.read(store) : null;
+        if (state.recordsCalls) {
+            context.work.onTimersDue(totals != null && totals.hasPassedTimers());
+        }
+        return totals == null ? TimedStateMachine.NO_DEADLINE : totals.nextDeadlineMs;
     }
 
     @Override
@@ -221,7 +261,10 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
 
     @Override
     public @Nullable Object lookup(Object query, ReadView store) throws Exception {
-        if (query instanceof Outbox.Query outbox) {
+        if (query instanceof Preparation batch) {
+            Objects.requireNonNull(preparer).prepare(batch, store, shared(store));
+            return null;
+        } else if (query instanceof Outbox.Query outbox) {
             return mayDeliver(store) ? Outbox.read(store, shared(store), outbox) : null;
         } else if (query instanceof Renewal renewal) {
             return renewal.existingIn(store);
@@ -238,6 +281,9 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
                 throw Opcode.unknown(kind);
             } else if (opcode.isRefusedInHold() && shared(store).isHeld()) {
                 return Envelope.refusal();
+            } else if (opcode.access().clients() == Opcode.Clients.WITH_KEY_ACCESS
+                    && shared(store).contradicts(preparesCommands())) {
+                return Envelope.unsupported(LeaderMachine.otherKind(preparesCommands()));
             }
             return switch (opcode) {
                 case USER -> lookUpPartition(in, store);
@@ -283,6 +329,8 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
                         SET_CLOCK,
                         RAISE_FORMAT,
                         MARK_SIZE,
+                        RECORD_CALLS,
+                        RECORDED,
                         FORGET_RELEASES -> throw Opcode.unknown(kind);
             };
         } catch (Wire.Malformed e) {
@@ -298,6 +346,9 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
     @Override
     public void onLeaderStop(long term) {
         context.work.stop();
+        if (preparer != null) {
+            preparer.stop();
+        }
     }
 
     private void handleDeadlines(Command entry, WriteView store, int maxTimers) {
@@ -311,13 +362,44 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
         }
     }
 
-    private Result fire(int maxTimers, Command entry, WriteView store) {
+    /** @param outer {@link RecordedEntry#NONE}, unless one recorded entry contains another */
+    private Result replay(Wire.Reader in, RecordedEntry outer, Command entry, WriteView store) {
+        if (!shared(store).recordsCalls) {
+            return apply(Step.decode(Opcode.RECORDED.code(), in), entry, store); // an unknown kind, as in release 0.9
+        }
+        Wire.require(outer.equals(RecordedEntry.NONE), "a recorded entry contains another");
+        RecordedEntry recorded = RecordedEntry.read(in);
+        return update(new Wire.Reader(recorded.command()), recorded, entry, store);
+    }
+
+    private Calls callsOf(ShardState state, RecordedEntry recorded, Command entry) {
+        return state.recordsCalls ? replays(recorded, entry) : updates;
+    }
+
+    private Replays replays(RecordedEntry recorded, Command entry) {
+        return new Replays(recorded, calls, parked, recording -> {
+            if (preparer != null) {
+                preparer.onReplayed(entry.term(), recording);
+            }
+        });
+    }
+
+    /** In a group that records its calls, the result is the number of timers that have changed. */
+    private Result fire(Wire.Reader in, RecordedEntry recorded, Command entry, WriteView store) {
+        int maxTimers = (int) in.number(1, Integer.MAX_VALUE);
         ShardState state = shared(store);
         if (!Opcode.FIRE.isEnabledIn(state) || state.reconciledRepairs != Envelope.repairsOf(entry.term())) {
             return Result.of(Envelope.refusal());
         }
+        int changed = 0;
+        if (state.recordsCalls) {
+            MeasuredWrites writes = measured(store);
+            HiddenRows hidden = new HiddenRows(writes, entry);
+            changed = RecordedTimers.fire(scope(entry, writes, hidden), in, replays(recorded, entry));
+            finish(entry, hidden);
+        }
         handleDeadlines(entry, store, maxTimers);
-        return Result.NONE;
+        return Result.of(changed);
     }
 
     private Result renew(Wire.Reader in, Command entry, WriteView store) {
@@ -346,7 +428,7 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
     }
 
     private Inspection inspection(ReadView store) {
-        return new Inspection(context.group, store, ages, calls, context.work::errorOf);
+        return new Inspection(context.group, store, ages, calls, context.work::errorOf, parked);
     }
 
     private byte @Nullable [] inspectKey(byte[] key, byte[] from, int limit, ReadView store) {
@@ -374,21 +456,30 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
         }
     }
 
-    private Result updatePartition(Envelope.Header header, Wire.Reader in, Command entry, MeasuredWrites store) {
+    private Result updatePartition(
+            Envelope.Header header, Wire.Reader in, RecordedEntry recorded, Command entry, MeasuredWrites store) {
         ShardState state = shared(store);
         long hash = RowKeys.hash(header.key());
         int current = Envelope.repairsOf(entry.term());
         if (header.repairs() != (byte) current || !state.serves(hash, current)) {
             return Result.of(Envelope.refusal());
         }
+        if (header.version() > entry.applicationVersion()) {
+            return Result.of(Envelope.unsupported("the command needs application version " + header.version()
+                    + ", but its group requires " + entry.applicationVersion()
+                    + "; deploy that build, and run flotilla require-version " + header.version()));
+        }
         HiddenRows hidden = new HiddenRows(store, entry);
-        Result result = updates.update(new Scope(replica, entry, state, store, hidden), header, hash, in.rest());
+        // Until then, a replica of release 0.7 could not apply it.
+        Result result = header.isExtended() && !Opcode.EXTENDED.isEnabledIn(state)
+                ? null
+                : callsOf(state, recorded, entry)
+                        .update(new Scope(replica, entry, state, store, hidden), header, hash, in.rest());
         finish(entry, hidden);
         if (result != null) {
             return result;
         } else if (state.isFormat3()) {
-            return Result.of(
-                    Envelope.refusal()); // the router sends it again, and the leader commits its clock meanwhile
+            return Result.of(Envelope.refusal()); // the router sends it again, for a new clock or recording
         } else if (state.hasFeatures() || !header.isExtended()) {
             requireNoOlderMember(header.key(), state.format() + 1);
         }
@@ -425,29 +516,29 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
         return new Result(0, Envelope.answer(new byte[0]));
     }
 
-    private Result deliver(Delivery attempt, Command entry, MeasuredWrites store) {
+    private Result deliver(Delivery attempt, RecordedEntry recorded, Command entry, MeasuredWrites store) {
         HiddenRows hidden = new HiddenRows(store, entry);
         Scope scope = scope(entry, store, hidden);
         boolean format4 = shared(store).isFormat4();
-        Delivery.Answer answer = Inbox.apply(updates, scope, attempt);
+        Delivery.Answer answer = Inbox.apply(callsOf(shared(store), recorded, entry), scope, attempt);
         storeRevisions(scope, store);
         finish(entry, hidden);
-        deliveryMs += answer.tookMs();
+        deliveryMs += answer.tookMs() + recorded.tookMs();
         if (format4) {
             context.work.onFence(answer.receiver().fence());
-            answer = answer.withBusyMs(deliveryMs);
+            answer = answer.withTimes(recorded.tookMs(), deliveryMs);
         }
         return new Result(0, Envelope.answer(answer.encode()));
     }
 
-    private Result settle(List<Settlement> settlements, Command entry, MeasuredWrites store) {
+    private Result settle(List<Settlement> settlements, RecordedEntry recorded, Command entry, MeasuredWrites store) {
         ShardState state = shared(store);
         if (state.reconciledRepairs != Envelope.repairsOf(entry.term())) {
             return Result.of(Envelope.refusal());
         }
         HiddenRows hidden = new HiddenRows(store, entry);
         Scope scope = scope(entry, store, hidden);
-        Outbox.settle(updates, scope, settlements);
+        Outbox.settle(callsOf(state, recorded, entry), scope, settlements);
         storeRevisions(scope, store);
         finish(entry, hidden);
         return new Result(0, Envelope.answer(new byte[0]));
@@ -491,10 +582,18 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
     private byte @Nullable [] lookUpPartition(Wire.Reader in, ReadView store) throws Exception {
         byte[] key = Envelope.readHeader(Opcode.USER, in).key();
         long hash = RowKeys.hash(key);
-        return serves(store, hash)
-                ? Envelope.answer(
-                        calls.lookUp(application, in.rest(), new PartitionView(store, RowKeys.prefix(hash, key))))
-                : Envelope.refusal();
+        if (!serves(store, hash)) {
+            return Envelope.refusal();
+        }
+        PartitionView partition = new PartitionView(store, RowKeys.prefix(hash, key));
+        try {
+            return Envelope.answer(calls.lookUp(application, in.rest(), partition));
+        } catch (FlotillaException.Rejected | FlotillaException.Unsupported | OutsideLimits e) {
+            if (preparer == null) {
+                throw e;
+            }
+            return LeaderMachine.resultOf(e);
+        }
     }
 
     private byte @Nullable [] list(byte[] from, int limit, ReadView store) {
@@ -594,6 +693,9 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
         if (!Arrays.equals(bytes, last.bytes)) {
             last = new Decoded(bytes, ShardState.decode(bytes));
             decoded = last;
+            if (last.state.contradicts(preparesCommands())) {
+                context.work.onOtherApplication(LeaderMachine.otherKind(preparesCommands()));
+            }
             if (last.state.clock.number() > 0) {
                 context.work
                         .onClockUse(); // also after a restart or a snapshot, so that no later call waits for the clock

@@ -63,6 +63,7 @@ public sealed interface Step {
             case RAISE_FORMAT -> new RaiseFormat((int) Math.min(move, Integer.MAX_VALUE));
             case MARK_SIZE -> new MarkSize(in.position(), in.flag());
             case FORGET_RELEASES -> new ForgetReleases(move);
+            case RECORD_CALLS -> new RecordCalls();
             case USER,
                     LIST,
                     STATE,
@@ -86,6 +87,7 @@ public sealed interface Step {
                     REPLACE,
                     RECONCILE,
                     SURVIVORS,
+                    RECORDED,
                     SEARCH -> throw Opcode.unknown(kind);
         };
     }
@@ -513,6 +515,20 @@ public sealed interface Step {
         @Override
         public byte[] encode() {
             return start(Opcode.RAISE_FORMAT, format).toBytes();
+        }
+    }
+
+    /** Lets only the leader run the application, permanently. It does nothing in a group that has keys. */
+    record RecordCalls() implements Step {
+        @Override
+        public void apply(ShardState state, Command command, WriteView store, HiddenRows hidden) {
+            state.recordsCalls |=
+                    Opcode.RECORD_CALLS.isEnabledIn(state) && state.held().sizeOf(Ranges.IN) == 0;
+        }
+
+        @Override
+        public byte[] encode() {
+            return start(Opcode.RECORD_CALLS, 1).toBytes();
         }
     }
 

@@ -166,7 +166,7 @@ final class DeliveryQueue {
                 Waiting each = batch.get(i);
                 List<Verdict> own = verdicts.get(i);
                 // Another page may have filled the entry, or have had too old a fence.
-                if (batch.size() > 1 && own.stream().noneMatch(Verdict::taken)) {
+                if (batch.size() > 1 && own.stream().allMatch(Verdict.WAIT::equals)) {
                     waiting.addFirst(new Waiting(each.noted, each.page, answeredMs, true, each.verdicts));
                 } else {
                     completions.add(() -> each.verdicts.complete(own));

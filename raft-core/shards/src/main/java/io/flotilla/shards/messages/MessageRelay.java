@@ -11,12 +11,14 @@ import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.Settlement;
 import io.flotilla.shards.machine.LeaderTask;
 import io.flotilla.shards.partition.Outbox;
+import io.flotilla.shards.partition.ParkedMessages;
 import io.flotilla.shards.partition.Turns;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -95,6 +97,7 @@ public final class MessageRelay {
     private final LeaderTask task;
     private final SettlementQueue settlements;
     private final ReleaseExpiry expiry;
+    private final ParkedMessages parked;
 
     /** The outbox entries of the releases in flight, and of the items whose verdicts are not stored yet. */
     private final Set<ByteBuffer> claimed = ConcurrentHashMap.newKeySet();
@@ -117,9 +120,15 @@ public final class MessageRelay {
             return receivers.host().propose(group, command, receivers.timeout());
         });
         this.expiry = new ReleaseExpiry(group, context);
+        this.parked = new ParkedMessages(context.scheduler::nowMs);
+    }
+
+    public ParkedMessages parked() {
+        return parked;
     }
 
     public void start() {
+        parked.reset(true);
         task.start();
         expiry.task().start();
     }
@@ -130,6 +139,7 @@ public final class MessageRelay {
         searches.clear();
         settling = new Retried();
         turns = null;
+        parked.reset(false);
         expiry.task().stop();
     }
 
@@ -199,7 +209,8 @@ public final class MessageRelay {
                         : cursors.getOrDefault(to, Outbox.Cursor.START).withLimit(receivers.pageLimit(to)),
                 claimed,
                 schedule,
-                context.checker);
+                context.checker,
+                parked::isParked);
         if (!receivers.tryReserve(Outbox.READ_BYTES)) {
             return completedFuture(MIN_PAUSE_MS);
         }
@@ -216,7 +227,8 @@ public final class MessageRelay {
     /** Returns the pause until the next round. */
     private long onRead(Receivers receivers, Map<Long, Receiver> noted, Outbox.Read read) {
         List<Runnable> calls = new ArrayList<>();
-        long pauseMs = read.complete() ? NEVER : 0;
+        parked.forgetOld();
+        long pauseMs = !read.complete() ? 0 : parked.isEmpty() ? NEVER : ParkedMessages.FIRST_PAUSE_MS;
         synchronized (this) {
             long nowMs = context.scheduler.nowMs();
             if (read.complete()) {
@@ -294,12 +306,30 @@ public final class MessageRelay {
         var unused = receivers.deliver(to, noted, page).whenComplete((verdicts, failure) -> {
             if (failure != null) {
                 end(channel, page.nextCursor(), Failures.describe(failure), true);
-            } else if (verdicts.stream().noneMatch(Delivery.Verdict::taken)) {
-                end(channel, page.nextCursor(), "group " + to + " has changed since it was last asked", true);
-            } else {
+                return;
+            }
+            boolean hasParked = park(page, verdicts);
+            if (verdicts.stream().anyMatch(Delivery.Verdict::taken)) {
                 onTaken(channel, page, verdicts);
+            } else if (verdicts.stream().anyMatch(Delivery.Verdict::hasFailed)) {
+                end(channel, page.nextCursor(), hasParked ? null : "too many messages fail in group " + to, true);
+            } else {
+                end(channel, page.nextCursor(), "group " + to + " has changed since it was last asked", true);
             }
         });
+    }
+
+    /** Parks the messages whose handler has failed. Returns false if none has found room. */
+    private boolean park(Outbox.Page page, List<Delivery.Verdict> verdicts) {
+        Iterator<ByteBuffer> entries =
+                page.entries(i -> verdicts.get(i).hasFailed()).iterator();
+        boolean any = false;
+        for (Delivery.Verdict verdict : verdicts) {
+            any |= verdict.hasFailed()
+                    && entries.hasNext()
+                    && parked.park(entries.next().array(), verdict.refusal());
+        }
+        return any;
     }
 
     private void onTaken(Channel channel, Outbox.Page page, List<Delivery.Verdict> verdicts) {

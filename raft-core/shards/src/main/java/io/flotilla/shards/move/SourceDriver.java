@@ -74,6 +74,7 @@ public record SourceDriver(
         return answered.thenCompose(target -> requireFeatures(source, target))
                 .thenCompose(target -> requireFormat3(source, target))
                 .thenCompose(target -> requireFormat4(source, target))
+                .thenCompose(target -> requireRecording(source, target))
                 .thenCompose(target -> requireVersion(source.peer, version)
                         .thenCompose(any -> spare)
                         .thenCompose(any -> give(source, target, version)));
@@ -97,6 +98,12 @@ public record SourceDriver(
         return !source.isFormat4() || target.isFormat4()
                 ? completedFuture(target)
                 : Adoption.raiseFormat(host, calls, source.peer).thenApply(raised -> requireTarget(source, raised));
+    }
+
+    private CompletableFuture<ShardState> requireRecording(ShardState source, ShardState target) {
+        return !source.recordsCalls || target.recordsCalls
+                ? completedFuture(target)
+                : Adoption.recordCalls(calls, source.peer).thenApply(changed -> requireTarget(source, changed));
     }
 
     private CompletableFuture<?> requireVersion(long target, int version) {

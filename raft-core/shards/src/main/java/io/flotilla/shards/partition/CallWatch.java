@@ -47,7 +47,7 @@ public final class CallWatch {
         TIMER,
         READ;
 
-        String text() {
+        public String text() {
             return name().toLowerCase(Locale.ROOT);
         }
     }
@@ -140,6 +140,13 @@ public final class CallWatch {
         long endMs = nowMs();
         if (endMs > startMs) {
             record(kind, partition.key(), startMs, endMs);
+        }
+    }
+
+    public void end(Kind kind, byte[] key, long startMs) {
+        long endMs = nowMs();
+        if (endMs > startMs) {
+            record(kind, key, startMs, endMs);
         }
     }
 

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Fires the timers that are due, and deletes expired request ids.
+ * Fires the timers that are due, and deletes expired request ids. It passes over {@link RecordedTimers}.
  *
  * @param onUpgradeNeeded gets the key of a timer that must wait for format 3
  */

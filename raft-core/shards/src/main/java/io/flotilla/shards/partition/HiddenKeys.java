@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * hidden row  1 hash(4) 0 keyLength(1) key kind(1) name
- *   TIMER     name: the timer's          value: deadline(8)
+ *   TIMER     name: the timer's          value: deadline(8), or a {@link StoredTimer}
  *   REQUEST   name: the request id       value: deadline(8) digest(16) result
  *   EVENT     name: arrival(12)          value: see {@link EventTable#value}
  *   TERM      name: the index term       value: the sort key, or empty
@@ -34,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  *             0 6 slot(1)                value: fingerprints(4 each); in place of both, in format 3
  * sorted      0 7 termLength(1) term partition's prefix    for the terms with a sort key
  * order       0 8 termLength(1) term position              for the same; see {@link SortPositions}
+ * timers      0 9 deadline(8) hidden row's key             in place of the deadlines, for a {@link StoredTimer}
+ * queues      0 10 hidden row's key without its name, position(4)    value: hidden row's key; for a queued timer
  * </pre>
  *
  * <p>No routing key has the length 0, so that marks a hidden row. An arrival is the index of the entry that has stored
@@ -61,6 +63,8 @@ public final class HiddenKeys {
     private static final byte RELEASES = 6;
     static final byte SORTED_TERMS = 7;
     static final byte ORDER = 8;
+    private static final byte TIMERS = 9;
+    private static final byte QUEUES = 10;
     private static final int TABLE_BYTES = 2;
     private static final int MARK_OFFSET = RowKeys.START_BYTES;
     private static final int KEY_OFFSET = MARK_OFFSET + 2;
@@ -69,7 +73,7 @@ public final class HiddenKeys {
 
     private HiddenKeys() {}
 
-    static byte[] row(long hash, byte[] routingKey, byte kind, byte[] name) {
+    public static byte[] row(long hash, byte[] routingKey, byte kind, byte[] name) {
         return ByteBuffer.allocate(KEY_OFFSET + routingKey.length + 1 + name.length)
                 .put(RowKeys.start(hash))
                 .put((byte) 0)
@@ -159,7 +163,8 @@ public final class HiddenKeys {
             case MESSAGE -> join(outboxStart(StoredMessage.toHashOf(value)), row);
             case RETURNED -> messageEntry(name(row));
             case TERM -> termEntry(value.length == 0 ? TERMS : SORTED_TERMS, name(row), prefixOf(row));
-            default -> deadlineEntry(deadline(value), row);
+            case TIMER -> deadlineEntry(StoredTimer.isLayoutOf(value) ? TIMERS : DEADLINES, deadline(value), row);
+            default -> deadlineEntry(DEADLINES, deadline(value), row);
         };
     }
 
@@ -170,7 +175,26 @@ public final class HiddenKeys {
 
     /** A key below the entries with this deadline, and above those with earlier ones. */
     static byte[] deadlineStart(long deadlineMs) {
-        return deadlineEntry(deadlineMs, new byte[0]);
+        return deadlineEntry(DEADLINES, deadlineMs, new byte[0]);
+    }
+
+    /** As {@link #deadlineStart}, in the table of {@link StoredTimer}s. */
+    static byte[] timerStart(long deadlineMs) {
+        return deadlineEntry(TIMERS, deadlineMs, new byte[0]);
+    }
+
+    static byte[] queuesStart() {
+        return new byte[] {TABLE, QUEUES};
+    }
+
+    /** The prefix of the queues of this hash. */
+    static byte[] queuesOf(long hash) {
+        return join(queuesStart(), RowKeys.start(hash));
+    }
+
+    /** The prefix of the queue of a timer's key. */
+    static byte[] queueStart(byte[] timer) {
+        return join(queuesStart(), Arrays.copyOf(timer, kindOffset(timer) + 1));
     }
 
     static long deadlineOfEntry(byte[] entry) {
@@ -243,10 +267,15 @@ public final class HiddenKeys {
         return join(new byte[] {TABLE, MESSAGES}, arrival);
     }
 
-    /** The entry that orders a pending message by its age, or a term by its sort key; null for any other row. */
+    /** The entry that orders a pending message by age, a term by sort key, or a timer in its queue; otherwise null. */
     public static ReadView.@Nullable Entry secondEntry(byte[] row, byte[] value) {
         if (kind(row) == TERM && value.length > 0) {
             return new ReadView.Entry(termEntry(ORDER, name(row), SortPositions.of(value, prefixOf(row))), new byte[0]);
+        } else if (kind(row) == TIMER && StoredTimer.positionOf(value) > 0) {
+            byte[] position = ByteBuffer.allocate(Integer.BYTES)
+                    .putInt(StoredTimer.positionOf(value))
+                    .array();
+            return new ReadView.Entry(join(queueStart(row), position), row);
         }
         return kind(row) == MESSAGE && !StoredMessage.isReleased(value)
                 ? new ReadView.Entry(messageEntry(name(row)), row)
@@ -301,10 +330,10 @@ public final class HiddenKeys {
                 .array();
     }
 
-    private static byte[] deadlineEntry(long deadlineMs, byte[] row) {
+    private static byte[] deadlineEntry(byte table, long deadlineMs, byte[] row) {
         return ByteBuffer.allocate(TABLE_BYTES + Long.BYTES + row.length)
                 .put(TABLE)
-                .put(DEADLINES)
+                .put(table)
                 .putLong(deadlineMs)
                 .put(row)
                 .array();

@@ -4,8 +4,10 @@ import io.flotilla.rocksdb.ReadView;
 import io.flotilla.rocksdb.WriteView;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.statemachine.Command;
+import io.flotilla.statemachine.TimedStateMachine;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -128,6 +130,21 @@ public final class HiddenRows {
         totals().count(row, after, 1);
     }
 
+    /**
+     * Ends the return of a refused message.
+     *
+     * @param keptFor the refusal, if the partition keeps the message; null if the application has handled it
+     */
+    void endReturn(byte[] row, byte[] value, @Nullable String keptFor) {
+        StoredMessage message = StoredMessage.decode(value);
+        replace(row, value, message.toRelease().encode());
+        if (keptFor != null) {
+            add(
+                    HiddenKeys.row(RowKeys.hashOf(row), HiddenKeys.routingKey(row), HiddenKeys.RETURNED, nextArrival()),
+                    message.returnedFor(keptFor).encode());
+        }
+    }
+
     /** Gives a timer or a request id a later deadline. It changes {@code value}. */
     void postpone(byte[] row, byte[] value, long deadlineMs) {
         remove(row, value);
@@ -237,9 +254,20 @@ public final class HiddenRows {
         totals.windowMs =
                 fired ? FIRST_WINDOW_MS : Math.min(HiddenTotals.MAX_WINDOW_MS, WINDOW_GROWTH * totals.windowMs);
         long endMs = Math.max(fromMs, entry.timeMs() + totals.windowMs);
-        List<ReadView.Entry> next = store.scan(HiddenKeys.deadlineStart(fromMs), HiddenKeys.deadlineStart(endMs), 1);
-        totals.nextDeadlineMs =
-                next.isEmpty() ? endMs : HiddenKeys.deadlineOfEntry(next.get(0).key());
+        totals.nextDeadlineMs = firstDeadline(HiddenKeys::deadlineStart, fromMs, endMs);
+        if (totals.timersFromMs != TimedStateMachine.NO_DEADLINE) {
+            long laterMs = entry.timeMs() + 1;
+            totals.timersFromMs =
+                    Math.max(totals.timersFromMs, firstDeadline(HiddenKeys::timerStart, totals.timersFromMs, laterMs));
+            totals.nextDeadlineMs = firstDeadline(HiddenKeys::timerStart, laterMs, totals.nextDeadlineMs);
+        }
+    }
+
+    /** Returns {@code endMs} if a table has no deadline in this window. */
+    private long firstDeadline(LongFunction<byte[]> table, long fromMs, long endMs) {
+        List<ReadView.Entry> first =
+                fromMs >= endMs ? List.of() : store.scan(table.apply(fromMs), table.apply(endMs), 1);
+        return first.isEmpty() ? endMs : HiddenKeys.deadlineOfEntry(first.get(0).key());
     }
 
     void setSavepoint() {

@@ -54,6 +54,12 @@ public final class HiddenTotals {
     /** The rejected messages that did not return, because the rejection wrote something. Only format 4 counts them. */
     public long handledRejections;
 
+    /**
+     * No {@link StoredTimer} has an earlier deadline. Timer entries pass over those timers, so {@link #nextDeadlineMs}
+     * concerns only the ones that were not due yet.
+     */
+    long timersFromMs = TimedStateMachine.NO_DEADLINE;
+
     final PostponedTimers postponed = new PostponedTimers();
 
     public static HiddenTotals read(ReadView store) {
@@ -85,6 +91,7 @@ public final class HiddenTotals {
                 totals.lastTimerMs = in.number();
                 totals.usesMessages = in.flag();
                 totals.handledRejections = in.hasMore() ? in.number() : 0;
+                totals.timersFromMs = in.hasMore() ? in.number() : totals.timersFromMs;
                 totals.postponed.readFrom(in);
             }
         }
@@ -111,8 +118,8 @@ public final class HiddenTotals {
                     .number(lastTimerMs)
                     .flag(usesMessages);
         }
-        if (handledRejections > 0 || !postponed.isEmpty()) {
-            postponed.writeTo(out.number(handledRejections));
+        if (handledRejections > 0 || timersFromMs != TimedStateMachine.NO_DEADLINE || !postponed.isEmpty()) {
+            postponed.writeTo(out.number(handledRejections).number(timersFromMs));
         }
         return out.toBytes();
     }
@@ -136,11 +143,21 @@ public final class HiddenTotals {
         }
         usesMessages |= messages + messageIds + returnedMessages > 0;
         bytes += (long) change * (row.length + value.length);
+        if (timers == 0) {
+            timersFromMs = TimedStateMachine.NO_DEADLINE;
+        } else if (change > 0 && HiddenKeys.kind(row) == HiddenKeys.TIMER && StoredTimer.isLayoutOf(value)) {
+            timersFromMs = Math.min(timersFromMs, HiddenKeys.deadline(value));
+        }
         if (timers + requestIds == 0) {
             nextDeadlineMs = TimedStateMachine.NO_DEADLINE;
         } else if (change > 0 && HiddenKeys.hasDeadline(row)) {
             nextDeadlineMs = Math.min(nextDeadlineMs, HiddenKeys.deadline(value));
         }
+    }
+
+    /** Whether a timer entry has passed over a {@link StoredTimer} that may still be due. */
+    public boolean hasPassedTimers() {
+        return timersFromMs <= lastTimerMs;
     }
 
     public ShardStatus.Hidden toStatus() {

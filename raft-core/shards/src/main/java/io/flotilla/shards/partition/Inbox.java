@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 public final class Inbox {
     private static final int MAX_REASON_CHARS = 300;
 
-    private final PartitionUpdates updates;
+    private final Calls updates;
     private final Scope scope;
     private final Delivery attempt;
     private final ReleaseLog log;
@@ -59,7 +59,7 @@ public final class Inbox {
     /** The attempt's fingerprints that were logged after its fence; null until a message needs them. */
     private @Nullable Set<Integer> releasedSince;
 
-    private Inbox(PartitionUpdates updates, Scope scope, Delivery attempt, long fence) {
+    private Inbox(Calls updates, Scope scope, Delivery attempt, long fence) {
         this.updates = updates;
         this.scope = scope;
         this.attempt = attempt;
@@ -68,21 +68,19 @@ public final class Inbox {
         this.released = ByteBuffer.allocate(attempt.items().size() * Integer.BYTES);
     }
 
-    public static Delivery.Answer apply(PartitionUpdates updates, Scope scope, Delivery attempt) {
+    public static Delivery.Answer apply(Calls updates, Scope scope, Delivery attempt) {
         long startMs = updates.watch().nowMs();
         HiddenTotals before = HiddenTotals.read(scope.store);
         Inbox inbox = new Inbox(updates, scope, attempt, before.fence);
         boolean current = Opcode.DELIVER.isEnabledIn(scope.state)
-                && attempt.group() == scope.replica.group()
-                && attempt.repairs() == scope.repairs()
                 && scope.repairs() == scope.state.reconciledRepairs
-                && attempt.fence() <= before.fence
-                && attempt.fence() >= Math.max(before.horizon, inbox.log.start(before.fence));
+                && mayTake(attempt, scope.replica.group(), scope.repairs(), before)
+                && attempt.fence() >= inbox.log.start(before.fence);
         List<Verdict> verdicts = new ArrayList<>();
         for (Delivery.Item item : attempt.items()) {
             // A release writes little, and must not wait behind messages that fill every entry.
             boolean fits = item.kind() == Delivery.Kind.RELEASE || scope.store.hasCapacity();
-            verdicts.add(current && fits ? inbox.take(item) : Verdict.WAIT);
+            verdicts.add(current && fits ? inbox.take(item, verdicts.size()) : Verdict.WAIT);
         }
         return new Delivery.Answer(
                 Receiver.of(scope.state, scope.repairs(), inbox.logReleases(), scope.entry.applicationVersion()),
@@ -91,13 +89,25 @@ public final class Inbox {
                 Delivery.Answer.UNKNOWN);
     }
 
-    private Verdict take(Delivery.Item item) {
+    /** Whether an attempt is for this group, and has noted a fence that the totals allow. */
+    public static boolean mayTake(Delivery attempt, long group, int repairs, HiddenTotals totals) {
+        return attempt.group() == group
+                && attempt.repairs() == repairs
+                && attempt.fence() <= totals.fence
+                && attempt.fence() >= totals.horizon;
+    }
+
+    /** The row of an item's receipt, given the hash of its receiver. */
+    public static byte[] receiptOf(Delivery.Item item, long hash) {
+        return HiddenKeys.row(hash, item.to(), HiddenKeys.RECEIPT, item.id().toBytes());
+    }
+
+    private Verdict take(Delivery.Item item, int position) {
         long hash = RowKeys.hash(item.to());
         if (!scope.state.owns(hash)) {
             return Verdict.WAIT;
         }
-        byte[] row =
-                HiddenKeys.row(hash, item.to(), HiddenKeys.RECEIPT, item.id().toBytes());
+        byte[] row = receiptOf(item, hash);
         byte[] receipt = scope.store.get(row);
         if (item.kind() == Delivery.Kind.RELEASE) {
             if (receipt != null) {
@@ -115,7 +125,7 @@ public final class Inbox {
         }
         scope.nextRevision();
         Verdict verdict = item.kind() == Delivery.Kind.MESSAGE
-                ? updates.receive(scope, hash, item)
+                ? updates.receive(scope, hash, item, position)
                 : Verdict.refused("it cannot be decoded: " + new String(item.payload(), UTF_8));
         if (!verdict.taken()) {
             waitingPairs.add(pairOf(item));
@@ -151,7 +161,7 @@ public final class Inbox {
         return released.position() == 0 ? fence : log.append(Arrays.copyOf(released.array(), released.position()));
     }
 
-    private static ByteBuffer pairOf(Delivery.Item item) {
+    public static ByteBuffer pairOf(Delivery.Item item) {
         return ByteBuffer.wrap(
                 new Wire.Writer(0).key(item.from()).key(item.to()).toBytes());
     }

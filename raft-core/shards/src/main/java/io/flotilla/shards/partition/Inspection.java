@@ -25,7 +25,12 @@ import java.util.stream.Stream;
  *     an event
  */
 public record Inspection(
-        long group, ReadView store, Ages ages, CallWatch calls, BiFunction<byte[], byte[], String> errors) {
+        long group,
+        ReadView store,
+        Ages ages,
+        CallWatch calls,
+        BiFunction<byte[], byte[], String> errors,
+        ParkedMessages parked) {
     private static final int SHOWN_BYTES = 256;
     private static final int PAGE_BYTES = 256 << 10;
     private static final int MAX_COUNTED_ROWS = 100_000;
@@ -33,6 +38,7 @@ public record Inspection(
     private static final long MAX_READ_BYTES = 8 << 20;
     private static final int MAX_PAGE_ITEMS = 256;
     private static final int SHOWN_TIMERS = 3;
+    private static final int SHOWN_FAILED_TIMERS = 20;
     private static final int SEARCHED_DEADLINES = 2_000;
 
     /** A timer counts as overdue only after this delay. */
@@ -52,8 +58,15 @@ public record Inspection(
         WARNINGS
     }
 
-    /** Deletes an event or a returned message, and gives up a pending one. Returns whether the group had it. */
+    /**
+     * Deletes an event, a returned message or a failed timer, and gives up a pending message. Returns whether the group
+     * had it.
+     */
     public static boolean skip(WriteView store, HiddenRows hidden, byte[] arrival, String id) {
+        byte[] timer = RecordedTimers.failedWithId(store, id);
+        if (timer != null) {
+            return hidden.remove(timer);
+        }
         byte[] event = store.get(HiddenKeys.arrivalEntry(arrival));
         byte[] row = event != null ? event : store.get(HiddenKeys.messageEntry(arrival));
         byte[] value = row == null ? null : store.get(row);
@@ -103,6 +116,11 @@ public record Inspection(
             items.addAll(calls.busyKeys());
             items.addAll(calls.recent());
             items.addAll(overdueTimers(SHOWN_TIMERS));
+            RecordedTimers.failed(store, SHOWN_FAILED_TIMERS).forEach(row -> items.add(failedTimer(row)));
+        }
+        byte[] timer = RecordedTimers.failedWithId(store, query.id());
+        if (timer != null) {
+            return new ItemPage(group, List.of(failedTimer(timer)), NOTHING, List.of(), false);
         }
         List<byte[]> rows = queued(query.from(), query.limit() + 1);
         byte[] next = NOTHING;
@@ -164,13 +182,22 @@ public record Inspection(
         lines.replaceAll(line -> line + "; flotilla events names its key");
         calls.busyWarning().ifPresent(lines::add);
         lines.addAll(HiddenTotals.read(store).postponed.warnings(store));
+        for (byte[] row : RecordedTimers.failed(store, SHOWN_TIMERS)) {
+            lines.add("a timer of key " + RowKeys.describe(HiddenKeys.routingKey(row))
+                    + " has failed, and is retried; deploy a fix, or see flotilla events");
+        }
+        lines.addAll(parked.warnings(store));
         return lines;
     }
 
     private List<ShardItem> overdueTimers(int limit) {
         HiddenTotals totals = HiddenTotals.read(store);
         Long nowMs = ages.pastMs(0);
-        if (totals.timers == 0 || nowMs == null || totals.nextDeadlineMs > nowMs - OVERDUE_MS) {
+        if (nowMs != null && totals.timersFromMs <= nowMs - OVERDUE_MS) {
+            return RecordedTimers.due(store, nowMs - OVERDUE_MS, limit).stream()
+                    .map(due -> itemOf(due.row(), Objects.requireNonNull(store.get(due.row())), 0, NOTHING))
+                    .toList();
+        } else if (totals.timers == 0 || nowMs == null || totals.nextDeadlineMs > nowMs - OVERDUE_MS) {
             return List.of();
         }
         return store
@@ -184,6 +211,22 @@ public record Inspection(
                 .limit(limit)
                 .map(row -> itemOf(row, Objects.requireNonNull(store.get(row)), 0, NOTHING))
                 .toList();
+    }
+
+    /** Like a message, it has its id as its name. Its payload is the timer's own name. */
+    private ShardItem failedTimer(byte[] row) {
+        ShardItem timer = itemOf(row, Objects.requireNonNull(store.get(row)), 0, NOTHING);
+        byte[] id = RecordedTimers.idOf(row).getBytes(UTF_8);
+        return new ShardItem(
+                timer.kind(),
+                timer.key(),
+                id,
+                timer.ageMs(),
+                timer.name().length,
+                timer.name(),
+                NOTHING,
+                timer.note(),
+                NOTHING);
     }
 
     /** The rows of events and messages, by their arrival. */
@@ -223,7 +266,9 @@ public record Inspection(
         byte[] payload = kind == ShardItem.Kind.ROW || kind == ShardItem.Kind.TERM ? value : NOTHING;
         byte[] to = NOTHING;
         Long ageMs = HiddenKeys.hasDeadline(row) ? ages.pastMs(HiddenKeys.deadline(value)) : null;
-        String note = "";
+        String note = kind == ShardItem.Kind.TIMER && StoredTimer.positionOf(value) > 0
+                ? StoredTimer.decode(value).describe()
+                : "";
         if (kind == ShardItem.Kind.EVENT) {
             payload = EventTable.eventOf(row, value).payload();
         } else if (kind == ShardItem.Kind.MESSAGE || kind == ShardItem.Kind.RETURNED) {
@@ -234,7 +279,8 @@ public record Inspection(
         }
         if (kind == ShardItem.Kind.EVENT || kind == ShardItem.Kind.MESSAGE || kind == ShardItem.Kind.RETURNED) {
             ageMs = ageOf(row);
-            note = kind == ShardItem.Kind.RETURNED ? note : errors.apply(key, to);
+            note = kind == ShardItem.Kind.MESSAGE ? parked.failureOf(HiddenKeys.entry(row, value)) : note;
+            note = kind == ShardItem.Kind.RETURNED || !note.isEmpty() ? note : errors.apply(key, to);
         }
         if (kind != ShardItem.Kind.ROW && (HiddenKeys.hasArrival(row) || kind == ShardItem.Kind.MESSAGE_ID)) {
             name = idOf(row, value).getBytes(UTF_8);

@@ -24,6 +24,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.IntPredicate;
 import java.util.function.LongFunction;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -78,6 +79,7 @@ public final class Outbox {
      *     its receiver has taken it
      * @param turns null unless there is a backlog
      * @param checker checks each message
+     * @param parked whether the message of an outbox entry must wait, with the later ones of its pair
      */
     public record Query(
             Ranges routes,
@@ -85,7 +87,8 @@ public final class Outbox {
             LongFunction<@Nullable Cursor> cursors,
             Set<ByteBuffer> claimed,
             @Nullable Turns turns,
-            PartitionMachine checker) {}
+            PartitionMachine checker,
+            Predicate<byte[]> parked) {}
 
     /** A hash whose owner is not known to take messages of this version. */
     public record Need(long hash, int version) {}
@@ -233,33 +236,40 @@ public final class Outbox {
      * Turns delivered messages into release records, and deletes released ones. A row that has moved meanwhile is
      * sent again by its new group.
      */
-    public static void settle(PartitionUpdates updates, Scope scope, List<Settlement> all) {
-        for (Settlement each : all) {
-            byte[] row = each.row();
+    public static void settle(Calls updates, Scope scope, List<Settlement> all) {
+        for (int position = 0; position < all.size(); position++) {
+            Settlement each = all.get(position);
             // Only a refusal runs the application, which may fill the entry.
-            byte[] value = (each.refusal().isEmpty() || scope.store.hasCapacity())
-                            && RowKeys.hasHash(row)
-                            && HiddenKeys.isHidden(row)
-                            && scope.state.owns(RowKeys.hashOf(row))
-                    ? scope.store.get(row)
+            byte[] value = each.refusal().isEmpty() || scope.store.hasCapacity()
+                    ? valueOf(each, scope.store, scope.state)
                     : null;
-            StoredMessage message =
-                    value != null && HiddenKeys.kind(row) == HiddenKeys.MESSAGE ? StoredMessage.decode(value) : null;
-            if (value == null
-                    || message == null
-                    || !message.id().equals(each.id())
-                    || message.released() != each.released()) {
+            if (value == null) {
                 continue;
-            }
-            if (message.released()) {
-                scope.hidden.remove(row, value);
+            } else if (each.released()) {
+                scope.hidden.remove(each.row(), value);
             } else if (each.refusal().isEmpty()) {
-                scope.hidden.replace(row, value, message.toRelease().encode());
+                scope.hidden.replace(
+                        each.row(),
+                        value,
+                        StoredMessage.decode(value).toRelease().encode());
             } else {
                 scope.nextRevision();
-                updates.giveBack(scope, row, value, each.refusal());
+                updates.giveBack(scope, each.row(), value, each.refusal(), position);
             }
         }
+    }
+
+    /** The value of the message or release record that a settlement concerns; null if the group no longer has it. */
+    public static byte @Nullable [] valueOf(Settlement settlement, ReadView store, ShardState state) {
+        byte[] row = settlement.row();
+        byte[] value = RowKeys.hasHash(row) && HiddenKeys.isHidden(row) && state.owns(RowKeys.hashOf(row))
+                ? store.get(row)
+                : null;
+        StoredMessage message =
+                value != null && HiddenKeys.kind(row) == HiddenKeys.MESSAGE ? StoredMessage.decode(value) : null;
+        return message != null && message.id().equals(settlement.id()) && message.released() == settlement.released()
+                ? value
+                : null;
     }
 
     /** Returns whether the scan continues. */
@@ -370,9 +380,12 @@ public final class Outbox {
                 || (!message.released() && !page.byTurns && Arrays.compareUnsigned(entry, page.cursor.from) < 0)) {
             return false;
         }
-        boolean parked = message.version() > receiver.version();
-        if (parked) {
+        boolean needsVersion = message.version() > receiver.version();
+        if (needsVersion) {
             needs.putIfAbsent(group, new Need(message.toHash(), message.version()));
+        }
+        boolean parked = needsVersion || (!message.released() && query.parked.test(entry));
+        if (parked) {
             page.parkedPairs++;
         } else {
             page.items.add(itemOf(row, message));

@@ -6,7 +6,6 @@ import io.flotilla.shards.SortKey;
 import io.flotilla.shards.format.Names;
 import io.flotilla.shards.format.Origin;
 import io.flotilla.shards.format.RowKeys;
-import io.flotilla.shards.format.ShardLimits;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
@@ -135,12 +134,9 @@ public final class PartitionChanges extends PartitionView.Writable implements Pa
     @Override
     public void setTimer(String name, Duration delay) {
         byte[] row = named(HiddenKeys.TIMER, "the name of a timer", name);
-        if (delay.isNegative() || delay.compareTo(MAX_DELAY) > 0) {
-            throw new OutsideLimits("the delay of a timer must be 0 to " + MAX_DELAY.toDays() + " days, not " + delay);
-        }
         // At least 1 ms, so that a timer which sets itself again waits for another entry.
-        long delayMs = Math.max(1, delay.plusNanos(999_999).toMillis() + scope.replica.roundingMs());
-        byte[] value = new byte[Long.BYTES];
+        long delayMs = Math.max(1, CallLimits.delayMs(delay) + scope.replica.roundingMs());
+        byte[] value = scope.state.recordsCalls ? new StoredTimer(0, 0, 0, "").encode() : new byte[Long.BYTES];
         HiddenKeys.setDeadline(value, scope.entry.timeMs() + delayMs);
         scope.hidden.remove(row);
         scope.hidden.add(row, value);
@@ -193,10 +189,7 @@ public final class PartitionChanges extends PartitionView.Writable implements Pa
     @Override
     public void emit(byte[] event) {
         requireFeatures();
-        if (event.length > MAX_EVENT_BYTES) {
-            throw new OutsideLimits("an event may have " + MAX_EVENT_BYTES + " bytes, not " + event.length
-                    + "; store the data in a row, and emit a reference");
-        }
+        CallLimits.checkEvent(event);
         Origin id = scope.nextOrigin();
         scope.hidden.add(
                 HiddenKeys.row(hash, key, HiddenKeys.EVENT, HiddenKeys.arrival(id.index(), id.ordinal())),
@@ -206,13 +199,8 @@ public final class PartitionChanges extends PartitionView.Writable implements Pa
     @Override
     public void send(byte[] to, byte[] message, int applicationVersion) {
         requireFormat3("messages");
-        if (to.length < 1 || to.length > ShardLimits.MAX_KEY_BYTES) {
-            throw new OutsideLimits(
-                    "the key of a receiver must have 1 to " + ShardLimits.MAX_KEY_BYTES + " bytes, not " + to.length);
-        } else if (message.length > MAX_MESSAGE_BYTES) {
-            throw new OutsideLimits(
-                    "a message may have " + MAX_MESSAGE_BYTES + " bytes, not " + message.length + "; split it");
-        } else if (applicationVersion < 0 || applicationVersion > applicationVersion()) {
+        CallLimits.checkMessage(to, message);
+        if (applicationVersion < 0 || applicationVersion > applicationVersion()) {
             throw new OutsideLimits(
                     "a message needs application version " + applicationVersion + ", but its sender's group requires "
                             + applicationVersion() + "; send it only from that version on");

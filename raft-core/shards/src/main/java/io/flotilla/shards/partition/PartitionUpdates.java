@@ -6,63 +6,35 @@ import io.flotilla.shards.ReturnedMessage;
 import io.flotilla.shards.format.Delivery;
 import io.flotilla.shards.format.Delivery.Verdict;
 import io.flotilla.shards.format.Envelope;
-import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.statemachine.CommandFailedException;
 import io.flotilla.statemachine.DamagedStateException;
 import io.flotilla.statemachine.Result;
-import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the application's commands, and keeps the results of those that have a request id. */
-public record PartitionUpdates(PartitionMachine application, CallWatch watch) {
-    /** A stored request has its deadline, the command's digest, the result's value, and the answer. */
-    private static final int VALUE_OFFSET = Long.BYTES + HiddenKeys.DIGEST_BYTES;
-
-    private static final int ANSWER_OFFSET = VALUE_OFFSET + Long.BYTES;
-
-    /** Returns the result in its envelope; null if the command {@linkplain PartitionChanges#mustWait must wait}. */
+/** Runs the application's commands and messages on this replica. */
+public record PartitionUpdates(PartitionMachine application, CallWatch watch) implements Calls {
+    @Override
     public @Nullable Result update(Scope scope, Envelope.Header header, long hash, byte[] payload) {
-        if (header.version() > scope.entry.applicationVersion()) {
-            return Result.of(Envelope.unsupported("the command needs application version " + header.version()
-                    + ", but its group requires " + scope.entry.applicationVersion()
-                    + "; deploy that build, and run flotilla require-version " + header.version()));
-        }
-        if (header.isExtended() && !Opcode.EXTENDED.isEnabledIn(scope.state)) {
-            return null; // a replica of release 0.7 could not apply it
-        }
         if (header.requestId().length == 0) {
             return runCommand(scope, hash, header.key(), payload);
         }
-        byte[] row = HiddenKeys.row(hash, header.key(), HiddenKeys.REQUEST, header.requestId());
-        byte[] digest = Arrays.copyOf(RowKeys.sha256(payload), HiddenKeys.DIGEST_BYTES);
-        byte[] stored = scope.store.get(row);
-        long expiryMs = scope.hidden.expiryAfter(header.retentionSeconds() * 1_000L);
-        if (stored != null) {
-            return repeat(scope, row, stored, digest, expiryMs);
-        }
-        Result result = runCommand(scope, hash, header.key(), payload);
-        if (result != null && Envelope.isAnswer(result.data())) {
-            byte[] answer = result.data() == null ? new byte[0] : result.data();
-            scope.hidden.add(
-                    row,
-                    ByteBuffer.allocate(ANSWER_OFFSET + answer.length)
-                            .putLong(expiryMs)
-                            .put(digest)
-                            .putLong(result.value())
-                            .put(answer)
-                            .array());
-        }
-        return result;
+        return RequestIds.once(
+                scope,
+                header,
+                hash,
+                RequestIds.digestOf(payload),
+                () -> runCommand(scope, hash, header.key(), payload));
     }
 
     /**
      * Applies a message as a command. A message that the application rejects is refused, and so returns to its sender,
      * unless the rejection has written something: the application may then have refunded it already.
      */
-    Verdict receive(Scope scope, long hash, Delivery.Item message) {
+    @Override
+    public Verdict receive(Scope scope, long hash, Delivery.Item message, int position) {
         scope.hidden.setSavepoint();
         PartitionChanges partition = new PartitionChanges(application, scope, hash, message.to(), message.from());
         try {
@@ -89,12 +61,8 @@ public record PartitionUpdates(PartitionMachine application, CallWatch watch) {
         return Verdict.DONE;
     }
 
-    /**
-     * Turns a refused message into a release record, and gives the message to its sender. The partition keeps the
-     * message unless the application handles it. If that call must wait, the message stays pending, and its refusal
-     * comes again.
-     */
-    void giveBack(Scope scope, byte[] row, byte[] value, String reason) {
+    @Override
+    public void giveBack(Scope scope, byte[] row, byte[] value, String reason, int position) {
         StoredMessage message = StoredMessage.decode(value);
         byte[] key = HiddenKeys.routingKey(row);
         PartitionChanges partition = new PartitionChanges(application, scope, RowKeys.hashOf(row), key, null);
@@ -123,28 +91,8 @@ public record PartitionUpdates(PartitionMachine application, CallWatch watch) {
             scope.hidden.rollbackToSavepoint();
         }
         if (!partition.mustWait()) {
-            scope.hidden.replace(row, value, message.toRelease().encode());
-            if (!handled) {
-                scope.hidden.add(
-                        HiddenKeys.row(RowKeys.hashOf(row), key, HiddenKeys.RETURNED, scope.hidden.nextArrival()),
-                        message.returnedFor(reason).encode());
-            }
+            scope.hidden.endReturn(row, value, handled ? null : reason);
         }
-    }
-
-    /** Renews the id, so that it cannot expire while a caller keeps repeating it, even with other bytes. */
-    private static Result repeat(Scope scope, byte[] row, byte[] stored, byte[] digest, long expiryMs) {
-        boolean same = Arrays.equals(stored, Long.BYTES, VALUE_OFFSET, digest, 0, digest.length);
-        if (expiryMs > HiddenKeys.deadline(stored) && (same || scope.state.isFormat3())) {
-            scope.hidden.postpone(row, stored, expiryMs);
-        }
-        return !same
-                ? Result.of(Envelope.reusedId(scope.state.isFormat3()))
-                : new Result(
-                        ByteBuffer.wrap(stored).getLong(VALUE_OFFSET),
-                        stored.length == ANSWER_OFFSET
-                                ? null
-                                : Arrays.copyOfRange(stored, ANSWER_OFFSET, stored.length));
     }
 
     private @Nullable Result runCommand(Scope scope, long hash, byte[] key, byte[] payload) {

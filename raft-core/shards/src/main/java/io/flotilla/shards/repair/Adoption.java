@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * serves all groups of a host. Thread safe.
  */
 public final class Adoption {
-    /** Answers a format byte, the version that the server names, and since 0.9 its newest state format. */
+    /** Answers a format byte, the version that the server names, since 0.9 its newest state format, and since 0.10 whether it has entities. */
     static final String SERVICE = "shards.features";
 
     private static final int FORMAT = 1;
@@ -33,16 +33,19 @@ public final class Adoption {
     private static final Duration ASK = Duration.ofSeconds(2);
 
     /** @param format the newest state format that the server supports */
-    private record Server(String id, boolean answered, long version, int format) {}
+    private record Server(String id, boolean answered, long version, int format, boolean recordsCalls) {}
 
     private final Features features;
+    private final boolean recordsCalls;
     private final ShardScheduler scheduler;
     /** The last question to the servers, which the groups share. */
     private @Nullable CompletableFuture<List<Server>> asked;
 
     private long askedMs;
 
-    public Adoption(Features features, ShardScheduler scheduler) {
+    /** @param recordsCalls whether this build has entities */
+    public Adoption(Features features, boolean recordsCalls, ShardScheduler scheduler) {
+        this.recordsCalls = recordsCalls;
         this.features = features;
         this.scheduler = scheduler;
     }
@@ -52,6 +55,7 @@ public final class Adoption {
         byte[] answer = new Wire.Writer(FORMAT)
                 .number(features.version())
                 .number(stateFormat)
+                .flag(recordsCalls)
                 .toBytes();
         host.calls().register(SERVICE, request -> completedFuture(answer.clone()));
     }
@@ -120,6 +124,20 @@ public final class Adoption {
                 });
     }
 
+    boolean recordsCalls() {
+        return recordsCalls;
+    }
+
+    /** Lets a group with format 4 and without keys record its calls. */
+    public static CompletableFuture<ShardState> recordCalls(ShardCalls calls, long group) {
+        return calls.step(group, new Step.RecordCalls().encode()).thenApply(next -> {
+            if (!next.recordsCalls) {
+                throw Failures.retryLater("group " + group + " has changed during its upgrade");
+            }
+            return next;
+        });
+    }
+
     /** Makes a group require {@code version}, and enables it. */
     public static CompletableFuture<ShardState> enable(NodeHost host, ShardCalls calls, long group, int version) {
         CompletableFuture<?> required =
@@ -158,11 +176,11 @@ public final class Adoption {
         return host.calls().call(id, SERVICE, new byte[0], ASK).handle((answer, failure) -> {
             if (failure != null) {
                 return new Server(
-                        id, Failures.cause(failure) instanceof FlotillaException.Unsupported, Features.NONE, 1);
+                        id, Failures.cause(failure) instanceof FlotillaException.Unsupported, Features.NONE, 1, false);
             }
             Wire.Reader in = new Wire.Reader(answer);
             in.unsignedByte();
-            return new Server(id, true, in.number(), in.hasMore() ? in.count() : 2);
+            return new Server(id, true, in.number(), in.hasMore() ? in.count() : 2, in.hasMore() && in.flag());
         });
     }
 
@@ -171,6 +189,9 @@ public final class Adoption {
             throw waitingFor(server.id, "does not answer; start it, or remove it");
         } else if (server.format == 1) {
             throw waitingFor(server.id, "runs release 0.7; upgrade it");
+        } else if (server.recordsCalls != recordsCalls) {
+            throw Failures.retryLater("the service is not created, because only one of server " + server.id
+                    + " and this server has entities; give all servers the same build");
         } else if (server.version != features.version()) {
             throw waitingFor(
                     server.id,

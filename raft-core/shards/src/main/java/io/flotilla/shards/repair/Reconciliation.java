@@ -234,10 +234,19 @@ public record Reconciliation(NodeHost host, ShardCalls calls, int requiredVersio
                 .mapToInt(state -> state.featuresVersion)
                 .max()
                 .orElse(Features.NONE);
+        boolean isNew = winners.sizeOf(ShardMap.LOST) == Ranges.END;
         if (stored != Features.NONE) {
             required = required.thenCompose(any -> Adoption.enable(host, calls, group, stored));
-        } else if (winners.sizeOf(ShardMap.LOST) == Ranges.END) { // a new service
+        } else if (isNew) {
             required = required.thenCompose(any -> adoption.enable(host, calls, group));
+        }
+        if ((isNew && adoption.recordsCalls()) || states.values().stream().anyMatch(state -> state.recordsCalls)) {
+            return required.thenCompose(any -> upgrade(group, states))
+                    .thenCompose(any -> calls.state(group))
+                    .thenCompose(
+                            now -> now.isFormat4() ? completedFuture(now) : Adoption.raiseFormat(host, calls, group))
+                    .thenCompose(any -> Adoption.recordCalls(calls, group))
+                    .thenApply(any -> group);
         }
         // If the upgrade must wait, the group's own task does it later.
         return required.thenCompose(any ->

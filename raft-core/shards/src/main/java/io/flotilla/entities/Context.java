@@ -1,0 +1,78 @@
+package io.flotilla.entities;
+
+import io.flotilla.shards.SortKey;
+import java.time.Duration;
+import java.time.Instant;
+
+/**
+ * One id, as a command, a message or a timer sees it. Reads see the call's own changes. All changes of a call take effect
+ * together, or not at all.
+ *
+ * <p>A call's changes and its answer may have 512 KiB together, a message or an event 256 KiB, and its reads 16 MiB. A
+ * method throws {@link IllegalArgumentException} beyond a limit, which fails a command with {@code InvalidRequest}.
+ *
+ * @since 0.10
+ */
+public interface Context<S extends Record> extends View<S> {
+    /** Returns the leader's wall clock at the start of this call, in whole milliseconds. It can go back. */
+    Instant now();
+
+    /** Replaces the state, and returns its argument. */
+    S set(S state);
+
+    /**
+     * Deletes the state, and all rows, timers and index terms. Request ids, and pending messages and events, stay. The
+     * call fails if the id has more than about 200,000 rows; remove those over several calls first.
+     */
+    void delete();
+
+    /** Adds or replaces a row. */
+    <T extends Record> void put(Rows<T> rows, String key, T value);
+
+    /** Removes a row, if it exists. */
+    void remove(Rows<?> rows, String key);
+
+    /**
+     * Sends a message to an id, which may be this one. It applies exactly once, after this call, and after this id's
+     * earlier messages to that one. If the receiver rejects it, it comes back as {@link Returned}.
+     *
+     * @param kind an entity of this service that has a handler for the message
+     */
+    void send(Class<? extends Entity<?>> kind, String id, Message message);
+
+    /** As {@link #send(Class, String, Message)}. The command's answer is dropped. */
+    void send(Class<? extends Entity<?>> kind, String id, Command<?> command);
+
+    /**
+     * Gives a message to this id's handler after a delay, once. It can be late, but is never early. An equal message that
+     * is pending is replaced. If the handler rejects the message, it is dropped.
+     *
+     * @param message at most 255 bytes as JSON, which names the timer
+     * @param delay zero to 100 years
+     */
+    void setTimer(Message message, Duration delay);
+
+    /** Cancels the timer with an equal message, if there is one. */
+    void cancelTimer(Message message);
+
+    /**
+     * Lets {@link EntityClient#search} find this id by a term, until {@link #unindex}. It replaces the term's sort key.
+     *
+     * @param term with the kind and a slash, at most 255 bytes in UTF-8
+     */
+    void index(String term, SortKey sortKey);
+
+    /** As {@link #index(String, SortKey)}, by a date. */
+    default void index(String term, Instant date) {
+        index(term, SortKey.of(date));
+    }
+
+    /** As {@link #index(String, SortKey)}, before all ids that have a sort key. */
+    void index(String term);
+
+    /** Removes a term of this id, if it has it. */
+    void unindex(String term);
+
+    /** Stores an event until the service's sink has accepted it. */
+    void emit(Event event);
+}

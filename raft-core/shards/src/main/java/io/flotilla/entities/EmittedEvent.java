@@ -1,0 +1,55 @@
+package io.flotilla.entities;
+
+import io.flotilla.json.EntityJson;
+import io.flotilla.json.JsonCodecException;
+import io.flotilla.shards.EventSink;
+import java.util.Objects;
+import java.util.Optional;
+
+/**
+ * An entity's {@link Event}, as the service's sink gets it. Its JSON is an object with all fields of the record, and the
+ * record's name in {@code "@type"}.
+ *
+ * <pre>{@code
+ * EventSink sink = EmittedEvent.sink(event -> event.as(Placed.class).ifPresent(mail::confirm));
+ * }</pre>
+ *
+ * @param raw has the event's unique id, its position and its JSON
+ * @since 0.10
+ */
+public record EmittedEvent(io.flotilla.shards.Event raw) {
+    /** Handles one event. */
+    @FunctionalInterface
+    public interface Handler {
+        /** As {@link EventSink.Handler#accept}. */
+        void accept(EmittedEvent event) throws Exception;
+    }
+
+    /** As {@link EventSink#forEach}. */
+    public static EventSink sink(Handler handler) {
+        Objects.requireNonNull(handler, "handler");
+        return EventSink.forEach(event -> handler.accept(new EmittedEvent(event)));
+    }
+
+    /** Returns the kind of the entity that has emitted the event. */
+    public String kind() {
+        return raw.keyText().substring(0, Math.max(0, raw.keyText().indexOf('/')));
+    }
+
+    /** Returns the id of that entity. */
+    public String entityId() {
+        return raw.keyText().substring(raw.keyText().indexOf('/') + 1);
+    }
+
+    /**
+     * Returns the event if its record has the name of this one. Unknown fields are skipped. Two kinds can have events
+     * with one name, so check {@link #kind} then.
+     *
+     * @throws JsonCodecException if the event does not fit the record
+     */
+    public <T extends Event> Optional<T> as(Class<T> type) {
+        return EntityJson.nameOfEvent(raw.payload()).equals(EntityJson.nameOf(type))
+                ? Optional.of(type.cast(KindModel.eventsOf(type).decode(raw.payload())))
+                : Optional.empty();
+    }
+}

@@ -1,0 +1,153 @@
+package io.flotilla.entities;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.json.EntityJson;
+import io.flotilla.json.JsonCodec;
+import io.flotilla.json.JsonCodecException;
+import io.flotilla.rocksdb.ReadView;
+import io.flotilla.shards.PartitionReader;
+import io.flotilla.shards.format.RowKeys;
+import io.flotilla.shards.partition.OutsideLimits;
+import io.flotilla.shards.recording.LeaderMachine;
+import io.flotilla.shards.recording.Recorder;
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
+
+/** Decodes calls, and passes each to the handler of its key's kind. Thread safe. */
+final class EntityMachine implements LeaderMachine {
+    /** One kind, and the instance that has its handlers. */
+    record Served(KindModel kind, Entity<?> entity) {}
+
+    /** What a routing key stands for. */
+    private record Target(KindModel kind, Entity<?> entity, String id) {}
+
+    private final SortedMap<String, Served> kinds;
+
+    EntityMachine(SortedMap<String, Served> kinds) {
+        this.kinds = kinds;
+    }
+
+    @Override
+    public Decoded decode(byte[] key, byte[] payload) {
+        Target target = targetOf(key);
+        Object command = decode(target.kind.requests, payload);
+        Handler handler = handlerOf(target, command, Handler.Role.COMMAND);
+        return new Decoded() {
+            @Override
+            public byte[] canonicalForm() {
+                return target.kind.requests.encode(command);
+            }
+
+            @Override
+            public byte[] run(Recorder partition) throws Exception {
+                return handler.encodeAnswer(handler.call(target.entity, command, contextOf(target, partition)));
+            }
+        };
+    }
+
+    @Override
+    public void receive(byte[] payload, Recorder partition) throws Exception {
+        Target target = targetOf(partition.key());
+        Object message = decode(target.kind.messages, payload);
+        Objects.requireNonNull(target.kind.handlerOf(message.getClass()))
+                .call(target.entity, message, contextOf(target, partition));
+    }
+
+    @Override
+    public void fire(String timer, Recorder partition) throws Exception {
+        receive(timer.getBytes(UTF_8), partition);
+    }
+
+    @Override
+    public void takeBack(byte[] payload, byte[] receiver, FlotillaException.Rejected reason, Recorder partition)
+            throws Exception {
+        Target sender = targetOf(partition.key());
+        Target rejecter = targetOf(receiver);
+        Object message = decode(rejecter.kind.messages, payload);
+        Handler handler = sender.kind.handlerOfReturned(message.getClass());
+        if (handler == null) {
+            throw reason;
+        }
+        handler.call(sender.entity, new Returned<>(message, rejecter.id, reason.code()), contextOf(sender, partition));
+    }
+
+    /** An export reaches the keys of all kinds, so its query starts with its own kind and a slash. */
+    @Override
+    public byte @Nullable [] lookup(byte[] payload, ReadView partition) throws Exception {
+        byte[] key = PartitionReader.of(partition).key();
+        int start = kindLength(payload);
+        if (start > 0 && !Arrays.equals(payload, 0, start, key, 0, Math.min(start, key.length))) {
+            return null;
+        }
+        Target target = targetOf(key);
+        Object query = decode(target.kind.requests, Arrays.copyOfRange(payload, start, payload.length));
+        Handler handler = handlerOf(target, query, Handler.Role.QUERY);
+        Object answer =
+                handler.call(target.entity, query, new StoredView<>(target.kind, target.entity, target.id, partition));
+        return answer == null ? null : handler.encodeAnswer(answer);
+    }
+
+    /** The length of the kind and the slash that precede a query's JSON; 0 if it has none. */
+    private static int kindLength(byte[] query) {
+        for (int i = 0; i < query.length && query[i] != '{'; i++) {
+            if (query[i] == '/') {
+                return i + 1;
+            }
+        }
+        return 0;
+    }
+
+    private Context<?> contextOf(Target target, Recorder partition) {
+        return new RecordedContext<>(target.kind, target.entity, target.id, partition, this::serves);
+    }
+
+    private boolean serves(KindModel kind) {
+        Served served = kinds.get(kind.name);
+        return served != null && kind.type.isInstance(served.entity);
+    }
+
+    private Target targetOf(byte[] key) {
+        String text = new String(key, UTF_8);
+        int slash = text.indexOf('/');
+        if (slash < 0 || slash == text.length() - 1 || !Arrays.equals(text.getBytes(UTF_8), key)) {
+            throw new OutsideLimits("key " + RowKeys.describe(key) + " is not that of an entity; use one of the kinds "
+                    + kinds.keySet() + ", a slash and an id, in UTF-8");
+        }
+        Served served = kinds.get(text.substring(0, slash));
+        if (served == null) {
+            throw new FlotillaException.Unsupported("key " + RowKeys.describe(key) + " has an unknown kind; use one of "
+                    + kinds.keySet() + ", or deploy the build that has it");
+        }
+        return new Target(served.kind, served.entity, text.substring(slash + 1));
+    }
+
+    private static Object decode(JsonCodec<Object> codec, byte[] json) {
+        try {
+            return codec.decode(json);
+        } catch (JsonCodecException e) {
+            if (e.getCause() instanceof FlotillaException.Rejected fromConstructor) {
+                throw fromConstructor;
+            }
+            String reason = String.valueOf(e.getMessage());
+            throw EntityJson.isFromLaterBuild(e)
+                    ? new FlotillaException.Unsupported(reason)
+                    : new OutsideLimits(reason);
+        }
+    }
+
+    private static Handler handlerOf(Target target, Object input, Handler.Role wanted) {
+        Handler handler = Objects.requireNonNull(target.kind.handlerOf(input.getClass()));
+        if (handler.role() != wanted) {
+            throw new OutsideLimits(EntityJson.nameOf(input.getClass()) + " is a "
+                    + handler.role().text()
+                    + (handler.role() == Handler.Role.MESSAGE
+                            ? ", which only entities may send"
+                            : ", not a " + wanted.text()));
+        }
+        return handler;
+    }
+}

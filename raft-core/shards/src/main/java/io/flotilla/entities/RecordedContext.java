@@ -1,0 +1,119 @@
+package io.flotilla.entities;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.flotilla.shards.SortKey;
+import io.flotilla.shards.format.Names;
+import io.flotilla.shards.partition.OutsideLimits;
+import io.flotilla.shards.recording.Recorder;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.function.Predicate;
+
+/** The {@link Context} of one call on the leader. */
+final class RecordedContext<S extends Record> extends StoredView<S> implements Context<S> {
+    private final Recorder partition;
+    private final Predicate<KindModel> isServed;
+
+    /** @param isServed whether the service has a kind */
+    RecordedContext(KindModel kind, Entity<S> entity, String id, Recorder partition, Predicate<KindModel> isServed) {
+        super(kind, entity, id, partition);
+        this.partition = partition;
+        this.isServed = isServed;
+    }
+
+    @Override
+    public Instant now() {
+        return partition.now();
+    }
+
+    @Override
+    public S set(S state) {
+        Objects.requireNonNull(state, "the state; call delete() to remove it");
+        byte[] json = ofStored(() -> stateJson().encode(state, storedState()));
+        partition.put(STATE, json);
+        onChanged(json, state);
+        return state;
+    }
+
+    @Override
+    public void delete() {
+        partition.clear();
+        onChanged(null, null);
+    }
+
+    @Override
+    public <T extends Record> void put(Rows<T> rows, String key, T value) {
+        Objects.requireNonNull(value, "the value of a row; call remove() to remove it");
+        byte[] row = declared(rows).storedKey(key);
+        partition.put(row, ofStored(() -> rows.json.encode(value, partition.get(row))));
+    }
+
+    @Override
+    public void remove(Rows<?> rows, String key) {
+        partition.delete(declared(rows).storedKey(key));
+    }
+
+    @Override
+    public void send(Class<? extends Entity<?>> receiver, String id, Message message) {
+        sendRecord(KindModel.of(receiver), id, message);
+    }
+
+    @Override
+    public void send(Class<? extends Entity<?>> receiver, String id, Command<?> command) {
+        sendRecord(KindModel.of(receiver), id, command);
+    }
+
+    @Override
+    public void setTimer(Message message, Duration delay) {
+        partition.setTimer(timerOf(message), delay);
+    }
+
+    @Override
+    public void cancelTimer(Message message) {
+        partition.cancelTimer(timerOf(message));
+    }
+
+    @Override
+    public void index(String term, SortKey sortKey) {
+        partition.index(kind.qualify(term), Objects.requireNonNull(sortKey, "sortKey"));
+    }
+
+    @Override
+    public void index(String term) {
+        partition.index(kind.qualify(term), null);
+    }
+
+    @Override
+    public void unindex(String term) {
+        partition.unindex(kind.qualify(term));
+    }
+
+    @Override
+    public void emit(Event event) {
+        partition.emit(KindModel.eventsOf(event.getClass()).encode(event));
+    }
+
+    private void sendRecord(KindModel receiver, String id, Object message) {
+        if (!isServed.test(receiver)) {
+            throw new IllegalArgumentException(
+                    "this service has no entity " + receiver.type.getName() + "; add it to Entities.of");
+        }
+        partition.send(
+                Names.encode("the key of a receiver", receiver.qualify(id), OutsideLimits::new),
+                encode(receiver, message));
+    }
+
+    private String timerOf(Message message) {
+        return new String(encode(kind, message), UTF_8);
+    }
+
+    private static byte[] encode(KindModel receiver, Object message) {
+        if (receiver.handlerOf(message.getClass()) == null) {
+            throw new IllegalArgumentException(receiver.type.getSimpleName() + " has no handler for "
+                    + message.getClass().getName());
+        }
+        return receiver.messages.encode(message);
+    }
+}

@@ -1,0 +1,143 @@
+package io.flotilla.entities;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.json.EntityJson;
+import io.flotilla.json.JsonCodecException;
+import io.flotilla.json.RowJson;
+import io.flotilla.rocksdb.ReadView;
+import io.flotilla.shards.partition.OutsideLimits;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The {@link View} of one call. The state is the row with the empty key. */
+class StoredView<S extends Record> implements View<S> {
+    static final byte[] STATE = {};
+
+    private static final long MAX_LIST_BYTES = 16 << 20;
+
+    final KindModel kind;
+    private final Entity<S> entity;
+    private final String id;
+    private final ReadView rows;
+    /** The state's row, once it has been read; empty if there is none. */
+    private byte @Nullable [] stored;
+
+    private @Nullable S state;
+
+    StoredView(KindModel kind, Entity<S> entity, String id, ReadView rows) {
+        this.kind = kind;
+        this.entity = entity;
+        this.id = id;
+        this.rows = rows;
+    }
+
+    @Override
+    public final String id() {
+        return id;
+    }
+
+    @Override
+    public final boolean exists() {
+        return storedState() != null;
+    }
+
+    @Override
+    public final S state() {
+        S known = state;
+        if (known == null) {
+            byte[] json = storedState();
+            known = json != null ? ofStored(() -> stateJson().decode(json)) : entity.initialState();
+            known = known != null ? known : defaultState();
+            state = known;
+        }
+        return known;
+    }
+
+    @Override
+    public final <T extends Record> Optional<T> get(Rows<T> collection, String key) {
+        return Optional.ofNullable(rows.get(declared(collection).storedKey(key)))
+                .map(json -> ofStored(() -> collection.json.decode(json)));
+    }
+
+    @Override
+    public final <T extends Record> List<Rows.Row<T>> list(Rows<T> collection, @Nullable String after, int limit) {
+        if (limit < 0 || limit > Rows.MAX_LIMIT) {
+            throw new OutsideLimits("the limit of a list must be 0 to " + Rows.MAX_LIMIT + ", not " + limit);
+        }
+        byte[] prefix = declared(collection).prefix();
+        byte[] last = after == null ? prefix : collection.storedKey(after);
+        List<ReadView.Entry> found = new ArrayList<>();
+        long[] bytes = {0};
+        if (limit > 0) {
+            rows.scan(Arrays.copyOf(last, last.length + 1), ReadView.prefixEnd(prefix), (key, value) -> {
+                found.add(new ReadView.Entry(key, value));
+                bytes[0] += value.length;
+                return found.size() < limit && bytes[0] <= MAX_LIST_BYTES;
+            });
+        }
+        if (bytes[0] > MAX_LIST_BYTES) {
+            throw new OutsideLimits("a list may have " + MAX_LIST_BYTES + " bytes; lower its limit");
+        }
+        return found.stream()
+                .map(row -> new Rows.Row<>(
+                        new String(row.key(), prefix.length, row.key().length - prefix.length, UTF_8),
+                        ofStored(() -> collection.json.decode(row.value()))))
+                .toList();
+    }
+
+    final byte @Nullable [] storedState() {
+        if (stored == null) {
+            stored = Objects.requireNonNullElse(rows.get(STATE), STATE);
+        }
+        return stored.length == 0 ? null : stored;
+    }
+
+    /** Null for both arguments stands for no state. */
+    final void onChanged(byte @Nullable [] json, @Nullable S next) {
+        stored = Objects.requireNonNullElse(json, STATE);
+        state = next;
+    }
+
+    @SuppressWarnings("unchecked") // the model has this entity's state
+    final RowJson<S> stateJson() {
+        return (RowJson<S>) kind.state;
+    }
+
+    final <T extends Record> Rows<T> declared(Rows<T> collection) {
+        if (!kind.declares(collection)) {
+            throw new IllegalStateException(
+                    "declare the rows " + collection.name + " in a static field of " + kind.type.getSimpleName());
+        }
+        return collection;
+    }
+
+    /** Runs a use of stored JSON. What only a later build can read fails the call as unsupported. */
+    static <T> T ofStored(Supplier<T> use) {
+        try {
+            return use.get();
+        } catch (JsonCodecException e) {
+            throw EntityJson.isFromLaterBuild(e)
+                    ? new FlotillaException.Unsupported(
+                            "this build cannot read what another has stored: " + e.getMessage())
+                    : e;
+        }
+    }
+
+    private S defaultState() {
+        try {
+            return stateJson().ofDefaults();
+        } catch (JsonCodecException e) {
+            throw new IllegalStateException(
+                    "the id has no state, and " + kind.stateType.getSimpleName()
+                            + " refuses default values; call exists() first, or override initialState()",
+                    e);
+        }
+    }
+}

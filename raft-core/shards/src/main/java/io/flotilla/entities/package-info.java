@@ -1,0 +1,9 @@
+/**
+ * Writes a sharded service as ordinary Java; see {@link io.flotilla.entities.Entity}. It needs {@code flotilla-json}.
+ *
+ * @since 0.10
+ */
+@NullMarked
+package io.flotilla.entities;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,49 @@
+package io.flotilla.shards.partition;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.nio.ByteBuffer;
+
+/**
+ * The value of a timer's row in a group that records its calls: deadline(8) failures(4) position(4) failure.
+ *
+ * @param position 0, or its place in its key's queue. A timer that fails begins that queue, and the key's later timers
+ *     join it when they are due, so that they keep their order
+ * @param failure the last one; empty if the timer has not failed
+ */
+public record StoredTimer(long deadlineMs, int failures, int position, String failure) {
+    private static final int FIXED_BYTES = Long.BYTES + 2 * Integer.BYTES;
+
+    /** Whether a timer's value has this layout, and not only a deadline. */
+    static boolean isLayoutOf(byte[] value) {
+        return value.length >= FIXED_BYTES;
+    }
+
+    static int positionOf(byte[] value) {
+        return isLayoutOf(value) ? ByteBuffer.wrap(value).getInt(Long.BYTES + Integer.BYTES) : 0;
+    }
+
+    static StoredTimer decode(byte[] value) {
+        ByteBuffer in = ByteBuffer.wrap(value);
+        return new StoredTimer(
+                in.getLong(),
+                in.getInt(),
+                in.getInt(),
+                new String(value, FIXED_BYTES, value.length - FIXED_BYTES, UTF_8));
+    }
+
+    /** Why a queued timer waits. */
+    String describe() {
+        return failures == 0 ? "it waits for an earlier timer that has failed" : "failure " + failures + ": " + failure;
+    }
+
+    byte[] encode() {
+        byte[] text = failure.getBytes(UTF_8);
+        return ByteBuffer.allocate(FIXED_BYTES + text.length)
+                .putLong(deadlineMs)
+                .putInt(failures)
+                .putInt(position)
+                .put(text)
+                .array();
+    }
+}

@@ -1,0 +1,80 @@
+package io.flotilla.shards.recording;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.rocksdb.WriteView;
+import io.flotilla.shards.Partition;
+import io.flotilla.shards.PartitionCommand;
+import io.flotilla.shards.PartitionMachine;
+import io.flotilla.shards.ReturnedMessage;
+import io.flotilla.shards.format.Envelope;
+import io.flotilla.shards.format.Failures;
+import io.flotilla.shards.partition.OutsideLimits;
+import io.flotilla.statemachine.Result;
+
+/**
+ * An application that only the leader runs. Its calls need not be deterministic, and can run more than once. They may
+ * throw anything:
+ *
+ * <ul>
+ *   <li>{@link FlotillaException.Rejected} is a final result.
+ *   <li>{@link OutsideLimits} and {@link FlotillaException.Unsupported} reach a caller as an invalid or an unsupported
+ *       request.
+ *   <li>Anything else is a bug, and reaches a caller as {@link FlotillaException.CallFailed}.
+ * </ul>
+ *
+ * <p>A message or a timer is retried after each failure but a rejection.
+ */
+public interface LeaderMachine extends PartitionMachine {
+    /** The problem of a build whose service was created with the other kind of application. */
+    static String otherKind(boolean buildHasEntities) {
+        return (buildHasEntities
+                        ? "this build has entities, but its service was created with a PartitionMachine"
+                        : "this build has a PartitionMachine, but its service was created with entities")
+                + "; start the build that fits the data, or give this build a new cluster";
+    }
+
+    /** The envelope of an exception that is no bug. */
+    static byte[] resultOf(RuntimeException expected) {
+        if (expected instanceof FlotillaException.Rejected rejection) {
+            return Envelope.rejection(rejection);
+        }
+        String reason = Failures.shorten(String.valueOf(expected.getMessage()), Envelope.MAX_REASON_CHARS);
+        return expected instanceof OutsideLimits ? Envelope.error(reason) : Envelope.unsupported(reason);
+    }
+
+    /** A client's command. */
+    interface Decoded {
+        /** The bytes that all spellings of this command share. */
+        byte[] canonicalForm();
+
+        /** Returns the answer. */
+        byte[] run(Recorder partition) throws Exception;
+    }
+
+    Decoded decode(byte[] key, byte[] command) throws Exception;
+
+    void receive(byte[] message, Recorder partition) throws Exception;
+
+    void fire(String timer, Recorder partition) throws Exception;
+
+    /** Handles a message that its receiver has rejected. After a rejection, the partition keeps the message. */
+    void takeBack(byte[] message, byte[] receiver, FlotillaException.Rejected reason, Recorder partition)
+            throws Exception;
+
+    // Only a group that does not record its calls reaches the following methods. They quarantine the replica.
+
+    @Override
+    default Result update(PartitionCommand command, WriteView partition) {
+        throw new IllegalStateException(otherKind(true));
+    }
+
+    @Override
+    default void onTimer(String name, Partition partition) {
+        throw new IllegalStateException(otherKind(true));
+    }
+
+    @Override
+    default boolean onUndeliverable(ReturnedMessage message, Partition partition) {
+        throw new IllegalStateException(otherKind(true));
+    }
+}
