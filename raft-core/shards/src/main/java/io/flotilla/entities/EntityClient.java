@@ -23,6 +23,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -132,19 +133,8 @@ public final class EntityClient<E extends Entity<?>> {
             int window,
             BiConsumer<? super KeyedCommand<C>, FlotillaException.Rejected> onRejected) {
         // The input travels as the command, so that the report and the callback have it unchanged.
-        Codec<KeyedCommand<C>> inputs = new Codec<>() {
-            @Override
-            public byte[] encode(KeyedCommand<C> input) {
-                var unused = keyOf(input.key());
-                return EntityClient.this.encode(input.command());
-            }
-
-            @Override
-            public KeyedCommand<C> decode(byte[] json) {
-                throw new UnsupportedOperationException("a client decodes no command");
-            }
-        };
-        Codec<Optional<FlotillaException.Rejected>> results = Codec.of((any, out) -> {}, in -> Optional.empty());
+        Codec<KeyedCommand<C>> inputs = new LoadCodec<>(input -> encodeFor(input.key(), input.command()), null);
+        Codec<Optional<FlotillaException.Rejected>> results = new LoadCodec<>(any -> new byte[0], Optional.empty());
         LoadReport<KeyedCommand<C>> report = TypedShards.of(shards, new GroupCodec<>(inputs, inputs, results))
                 .loadingRejectionsAs(Optional::of)
                 .proposeAll(
@@ -159,6 +149,25 @@ public final class EntityClient<E extends Entity<?>> {
                                 each.index(), each.command().command(), each.cause()))
                         .toList(),
                 report.complete());
+    }
+
+    /** A load encodes only commands, and every answer stands for the same value. */
+    private record LoadCodec<T>(
+            Function<T, byte[]> encoder, @Nullable T answer) implements Codec<T> {
+        @Override
+        public byte[] encode(T value) {
+            return encoder.apply(value);
+        }
+
+        @Override
+        public T decode(byte[] json) {
+            return Objects.requireNonNull(answer);
+        }
+    }
+
+    private byte[] encodeFor(String id, Object command) {
+        var unused = keyOf(id);
+        return encode(command);
     }
 
     private byte[] keyOf(String id) {

@@ -15,13 +15,13 @@ import io.flotilla.shards.machine.LeaderWork;
 import io.flotilla.shards.machine.MemoryStore;
 import io.flotilla.shards.machine.ShardMachine;
 import io.flotilla.shards.machine.Step;
-import io.flotilla.shards.machine.TimerBacklog;
 import io.flotilla.shards.partition.EventTable;
 import io.flotilla.shards.partition.HiddenTotals;
 import io.flotilla.shards.partition.Outbox;
 import io.flotilla.shards.partition.ParkedMessages;
 import io.flotilla.shards.recording.LeaderMachine;
 import io.flotilla.shards.recording.OnePreparation;
+import io.flotilla.shards.recording.Preparer;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
 import java.nio.ByteBuffer;
@@ -178,7 +178,7 @@ public final class InMemoryShards {
                 machine.onTimer(nextEntry(new byte[0]), store);
                 return true;
             });
-            byte[] fire = Opcode.FIRE.writer().number(TimerBacklog.MAX_TIMERS).toBytes();
+            byte[] fire = Opcode.FIRE.writer().number(Preparer.MAX_TIMERS).toBytes();
             while (HiddenTotals.read(store).hasPassedTimers()) {
                 apply(fire);
             }

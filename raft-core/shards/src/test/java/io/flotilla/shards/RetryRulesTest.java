@@ -60,6 +60,8 @@ class RetryRulesTest {
             new Row("- - - - - x -", new FlotillaException.BadSnapshot("", null)),
             new Row("- - - - - x -", new FlotillaException.BadDirectory("", null)),
             new Row("- - - - - x -", new FlotillaException.WouldDeadlock("")),
+            new Row("- - - - - x -", new FlotillaException.CallFailed("")),
+            new Row("- - - - - x -", new FlotillaException.Rejected("no")),
             new Row("- - - - - - -", new FlotillaException.InvalidRequest("")),
             new Row("- - - - - - -", new FlotillaException.PayloadTooBig("")),
             new Row("- - - - - - -", new FlotillaException.PermissionDenied("")),

@@ -89,6 +89,11 @@ final class SlowStateMachine implements ManagedStateMachine {
     }
 
     @Override
+    public boolean preparesCommands() {
+        return machine.preparesCommands();
+    }
+
+    @Override
     public boolean updateMayBlock() {
         return shape.is(Setting.UPDATE_US) || machine.updateMayBlock();
     }

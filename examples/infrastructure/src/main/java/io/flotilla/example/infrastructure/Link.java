@@ -54,7 +54,12 @@ public final class Link implements AutoCloseable {
      * has bound yet, so choose the nodes' ports with {@link Ports#nonEphemeral}.
      */
     public static Link to(int target) throws IOException {
-        return new Link("to " + target, 0, target, 0, List.of());
+        return to(target, 0);
+    }
+
+    /** As {@link #to(int)}, with a latency in each direction. */
+    public static Link to(int target, int latencyMs) throws IOException {
+        return new Link("to " + target, 0, target, latencyMs * 1_000_000L, List.of());
     }
 
     /** The link's name, such as {@code n1->n2}. */

@@ -7,6 +7,7 @@ import io.flotilla.transport.NettyTransportConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -21,6 +22,9 @@ public final class Servers implements AutoCloseable {
     private final int replicas;
     private final List<Integer> ports = Ports.nonEphemeral(ALL.size());
     private final Launcher<ChildProcess> launcher = new Launcher<>();
+
+    /** By server, in the order of {@link #ALL}; empty without a delay. */
+    private final List<Link> links = new ArrayList<>();
 
     private List<String> jvmFlags = List.of("-Xmx256m");
 
@@ -38,6 +42,14 @@ public final class Servers implements AutoCloseable {
         return this;
     }
 
+    /** Delays all connections to the servers, from clients too. Call it before the first start. */
+    public Servers withRoundTrip(int ms) throws IOException {
+        for (int port : ports) {
+            links.add(Link.to(port, ms / 2));
+        }
+        return this;
+    }
+
     public ClusterClient connect() {
         List<String> seeds = INITIAL.stream().map(this::address).toList();
         var transport = NettyTransport.factory(NettyTransportConfig.loopback());
@@ -47,7 +59,9 @@ public final class Servers implements AutoCloseable {
     }
 
     public String address(String id) {
-        return "127.0.0.1:" + ports.get(ALL.indexOf(id));
+        int index = ALL.indexOf(id);
+        return "127.0.0.1:"
+                + (links.isEmpty() ? ports.get(index) : links.get(index).port());
     }
 
     /** The same command bootstraps, joins and restarts. */
@@ -60,7 +74,7 @@ public final class Servers implements AutoCloseable {
                         "deployment = " + deployment,
                         "id = " + id,
                         "directory = " + id,
-                        "listen = " + address(id),
+                        "listen = 127.0.0.1:" + ports.get(ALL.indexOf(id)),
                         "initial.members = " + initial,
                         "replicas = " + replicas));
         ChildJvm jvm = ChildJvm.of(main, jvmFlags.toArray(String[]::new))
@@ -81,5 +95,6 @@ public final class Servers implements AutoCloseable {
     @Override
     public void close() {
         launcher.close();
+        links.forEach(Link::close);
     }
 }

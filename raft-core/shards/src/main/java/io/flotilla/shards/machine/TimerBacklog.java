@@ -13,7 +13,7 @@ import java.util.function.Supplier;
  * replicas must do the same, and only the leader's entry can name a count that fits their measured cost. In a group that records its calls, the engine's entries fire none. Thread safe.
  */
 public final class TimerBacklog {
-    public static final int MAX_TIMERS = 256;
+    private static final int MAX_TIMERS = 256;
     private static final long RESET_AFTER_MS = 1_000;
     private static final long RETRY_MS = 100;
 

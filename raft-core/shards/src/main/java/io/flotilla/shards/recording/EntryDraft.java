@@ -3,7 +3,6 @@ package io.flotilla.shards.recording;
 import io.flotilla.config.Limits;
 import io.flotilla.shards.format.RecordedEntry;
 import io.flotilla.shards.format.Recording;
-import io.flotilla.shards.machine.Pace;
 import io.flotilla.statemachine.managed.Preparation;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,6 +14,9 @@ final class EntryDraft {
     private static final long MAX_WRITTEN_BYTES = 768 << 10;
     /** About what a change, or the bookkeeping of a call, writes beside its own bytes. */
     private static final int ROWS_BYTES = 512;
+
+    /** Commands wait behind an entry for about this long. */
+    private static final long MAX_MS = 100;
 
     private final Overlay overlay;
     private final List<@Nullable Recording> recordings = new ArrayList<>();
@@ -34,7 +36,7 @@ final class EntryDraft {
 
     /** Whether a further call may run. The first always may. */
     boolean hasRoom(long nowMs) {
-        return !full && (ticket == 0 || (writtenBytes < MAX_WRITTEN_BYTES && nowMs - startMs < Pace.TARGET_MS));
+        return !full && (ticket == 0 || (writtenBytes < MAX_WRITTEN_BYTES && nowMs - startMs < MAX_MS));
     }
 
     /** Adds an item without a recording. */

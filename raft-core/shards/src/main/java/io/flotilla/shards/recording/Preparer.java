@@ -9,7 +9,6 @@ import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.Settlement;
 import io.flotilla.shards.format.ShardState;
 import io.flotilla.shards.format.Wire;
-import io.flotilla.shards.machine.TimerBacklog;
 import io.flotilla.shards.partition.CallWatch;
 import io.flotilla.shards.partition.HiddenKeys;
 import io.flotilla.shards.partition.HiddenTotals;
@@ -31,6 +30,9 @@ import java.util.function.LongSupplier;
  * that they do not spoil the {@link Overlay}. Only the apply task uses it.
  */
 public final class Preparer {
+    /** The most timers of one entry. */
+    public static final int MAX_TIMERS = 256;
+
     private static final byte[] NOTHING = {};
 
     private final long group;
@@ -106,7 +108,7 @@ public final class Preparer {
             } else if (opcode == Opcode.SETTLE && !state.isHeld()) {
                 settlements(Settlement.readAll(in));
             } else if (opcode == Opcode.FIRE) {
-                timers((int) Math.min(TimerBacklog.MAX_TIMERS, in.number(1, Integer.MAX_VALUE)));
+                timers((int) Math.min(MAX_TIMERS, in.number(1, Integer.MAX_VALUE)));
             }
         }
 

@@ -8,6 +8,7 @@ import io.flotilla.shards.PartitionMachine;
 import io.flotilla.shards.ReturnedMessage;
 import io.flotilla.shards.partition.MustWait;
 import io.flotilla.shards.partition.OutsideLimits;
+import io.flotilla.shards.recording.LeaderMachine;
 import io.flotilla.statemachine.Result;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -51,9 +52,13 @@ final class ReplicaComparison {
 
     /** Each replica replaces its instance at other commands, as a restart would, which shows state in fields. */
     PartitionMachine watch(Supplier<? extends PartitionMachine> machines) {
+        PartitionMachine first = machines.get();
+        if (first instanceof LeaderMachine entities) {
+            return new WatchedEntities(entities, this::failWithoutAdvice, () -> timers++);
+        }
         int lifetime = MIN_LIFETIME + replicas++;
         return new PartitionMachine() {
-            private PartitionMachine machine = machines.get();
+            private PartitionMachine machine = first;
             private int commands;
 
             @Override
@@ -168,8 +173,12 @@ final class ReplicaComparison {
     }
 
     private void fail(String message, @Nullable Throwable cause) {
+        failWithoutAdvice(mixesBuilds ? message + MISSING_VERSION : message, cause);
+    }
+
+    private void failWithoutAdvice(String message, @Nullable Throwable cause) {
         if (failure == null) {
-            failure = new AssertionError(mixesBuilds ? message + MISSING_VERSION : message, cause);
+            failure = new AssertionError(message, cause);
         }
     }
 }

@@ -31,6 +31,8 @@ import org.jspecify.annotations.Nullable;
  * ShardSimulation.of(Orders::new, (shards, random) -> placeOrPay(shards, random)).run(seed);
  * }</pre>
  *
+ * <p>{@link io.flotilla.entities.Entities} need not be deterministic. Their run fails if a handler throws anything but a rejection.
+ *
  * <p>Everything runs on the calling thread, in virtual time. So the workload, the sink and the check must not block,
  * wait for a future or use other threads. Not thread safe.
  */
@@ -45,7 +47,7 @@ public final class ShardSimulation {
     public interface Workload {
         /**
          * Starts one call, about 50 times in a simulated second. Its future may fail with a {@link FlotillaException};
-         * {@code Unsupported} or any other failure ends the run.
+         * {@code Unsupported}, {@code CallFailed} or any other failure ends the run.
          */
         CompletionStage<?> call(Shards shards, RandomGenerator random);
     }
@@ -54,6 +56,7 @@ public final class ShardSimulation {
      * What a run has covered.
      *
      * @param failedCalls those that have ended with a {@link FlotillaException}
+     * @param timers those that have fired. For entities, a timer that has run twice counts twice
      * @param events the different events that the sink has accepted
      */
     public record Summary(long succeededCalls, long failedCalls, long timers, long events, int crashes, int resizes) {}
@@ -249,6 +252,7 @@ public final class ShardSimulation {
                         if (failure == null) {
                             succeeded++;
                         } else if (unwrap(failure) instanceof FlotillaException refusal
+                                && !(refusal instanceof FlotillaException.CallFailed)
                                 && (upgrading || !(refusal instanceof FlotillaException.Unsupported))) {
                             failed++;
                             lastRefusal = refusal;

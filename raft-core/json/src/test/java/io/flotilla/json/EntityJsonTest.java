@@ -1,0 +1,60 @@
+package io.flotilla.json;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.time.ZonedDateTime;
+import java.util.Currency;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import tools.jackson.annotation.Hidden;
+
+class EntityJsonTest {
+    record Card(@Hidden String number) {}
+
+    record Customer(List<Card> cards) {}
+
+    record Price(
+            Currency currency, ZonedDateTime at, Optional<Integer> discount, Map<String, Long> parts, double rate) {}
+
+    record Clash(@StoredAs("b") int a, int b) {}
+
+    enum Size {
+        @StoredAs("S")
+        SMALL
+    }
+
+    record Shirt(@StoredAs("sz") Size size) {}
+
+    @Test
+    void annotationOfJacksonIsRefusedOnlyForEntities() {
+        assertThatThrownBy(() -> new RowJson<>(Customer.class)).hasMessageContainingAll("Card", "@Hidden", "no effect");
+        assertThat(JsonCodecs.of(Card.class).encode(new Card("1")))
+                .asString(UTF_8)
+                .contains("number");
+    }
+
+    @Test
+    void answerHasAllFields() {
+        JsonCodec<Object> codec = EntityJson.answers("a price", Price.class);
+        Price price = new Price(
+                Currency.getInstance("EUR"), ZonedDateTime.parse("2030-01-31T12:00Z"), Optional.empty(), Map.of(), 0);
+
+        assertThat(codec.encode(price))
+                .asString(UTF_8)
+                .isEqualTo("{'at':'2030-01-31T12:00Z','currency':'EUR','discount':null,'parts':{},'rate':0.0}"
+                        .replace('\'', '"'));
+        assertThat(codec.decode(codec.encode(price))).isEqualTo(price);
+    }
+
+    @Test
+    void storedNamesApplyToAllCodecsAndMustBeUnique() {
+        assertThat(JsonCodecs.of(Shirt.class).encode(new Shirt(Size.SMALL)))
+                .asString(UTF_8)
+                .isEqualTo("{\"sz\":\"S\"}");
+        assertThatThrownBy(() -> JsonCodecs.of(Clash.class)).hasMessageContaining("stored name b twice");
+    }
+}

@@ -1,0 +1,61 @@
+package io.flotilla.shards.testkit;
+
+import io.flotilla.entities.Entities;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * Fails a test if a build could not read what an earlier one has stored or sent.
+ *
+ * <pre>{@code
+ * EntitySchema.check(Entities.of(new Account()), Path.of("entities.schema"));
+ * }</pre>
+ *
+ * @since 0.10
+ */
+public final class EntitySchema {
+    private static final String REMOVED = ": removed";
+
+    private EntitySchema() {}
+
+    /**
+     * Compares the entities' {@linkplain Entities#schema schema} with a file, which you commit. Each line of the file must
+     * still hold, unless {@link io.flotilla.json.Removed} declares that its field is gone. If only that or additions differ,
+     * or the file does not exist, the file is written. To accept an incompatible change, delete its lines.
+     *
+     * @throws AssertionError with the lines that no longer hold. The file is then unchanged
+     * @throws UncheckedIOException if the file cannot be read or written
+     */
+    public static void check(Entities entities, Path file) {
+        List<String> current = entities.schema();
+        try {
+            List<String> committed = Files.exists(file) ? Files.readAllLines(file) : List.of();
+            List<String> broken = committed.stream()
+                    .filter(line -> !line.isBlank() && !current.contains(line) && !isRemoved(line, current))
+                    .toList();
+            if (!broken.isEmpty()) {
+                throw new AssertionError("this build has renamed, retyped or removed what " + file + " lists:\n  "
+                        + String.join("\n  ", broken)
+                        + "\nKeep a stored name with @StoredAs, or declare a removed field with @Removed. If no stored"
+                        + " value, pending message, timer or client has it, delete its line from that file");
+            } else if (!committed.equals(current)) {
+                Files.writeString(file, String.join("\n", current) + "\n");
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot use the schema file " + file, e);
+        }
+    }
+
+    /** Whether the line is about a removed field, or about something within one. */
+    private static boolean isRemoved(String line, List<String> current) {
+        return current.stream()
+                .filter(each -> each.endsWith(REMOVED))
+                .map(each -> each.substring(0, each.length() - REMOVED.length()))
+                .anyMatch(path -> line.length() > path.length()
+                        && line.startsWith(path)
+                        && ":.[{".indexOf(line.charAt(path.length())) >= 0);
+    }
+}

@@ -1,0 +1,62 @@
+package io.flotilla.shards.testkit;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.rocksdb.ReadView;
+import io.flotilla.shards.recording.LeaderMachine;
+import io.flotilla.shards.recording.Recorder;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reports the bugs of entities in the calls that no client sees: messages, returned messages and timers. Replicas need no
+ * comparison, because only a leader runs entities.
+ *
+ * @param onBug gets a description, and the exception
+ */
+record WatchedEntities(LeaderMachine machine, BiConsumer<String, Throwable> onBug, Runnable onTimer)
+        implements LeaderMachine {
+    @FunctionalInterface
+    private interface Call {
+        void run() throws Exception;
+    }
+
+    @Override
+    public Decoded decode(byte[] key, byte[] command) throws Exception {
+        return machine.decode(key, command);
+    }
+
+    @Override
+    public void receive(byte[] message, Recorder partition) throws Exception {
+        watch("a message", partition, () -> machine.receive(message, partition));
+    }
+
+    @Override
+    public void fire(String timer, Recorder partition) throws Exception {
+        watch("timer " + timer, partition, () -> machine.fire(timer, partition));
+        onTimer.run();
+    }
+
+    @Override
+    public void takeBack(byte[] message, byte[] receiver, FlotillaException.Rejected reason, Recorder partition)
+            throws Exception {
+        watch("a returned message", partition, () -> machine.takeBack(message, receiver, reason, partition));
+    }
+
+    @Override
+    public byte @Nullable [] lookup(byte[] query, ReadView partition) throws Exception {
+        return machine.lookup(query, partition);
+    }
+
+    private void watch(String what, Recorder partition, Call call) throws Exception {
+        try {
+            call.run();
+        } catch (FlotillaException.Rejected | FlotillaException.Unsupported e) {
+            throw e; // the second must end with the deploy, or its message stays undelivered
+        } catch (Exception | Error e) {
+            onBug.accept(what + " of key \"" + new String(partition.key(), UTF_8) + "\" threw " + e, e);
+            throw e;
+        }
+    }
+}

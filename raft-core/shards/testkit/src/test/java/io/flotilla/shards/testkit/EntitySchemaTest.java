@@ -1,0 +1,82 @@
+package io.flotilla.shards.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.entities.Command;
+import io.flotilla.entities.Context;
+import io.flotilla.entities.Entities;
+import io.flotilla.entities.Entity;
+import io.flotilla.entities.Kind;
+import io.flotilla.json.Removed;
+import io.flotilla.json.StoredAs;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class EntitySchemaTest {
+    @Kind("customer")
+    static final class First extends Entity<First.State> {
+        enum Tier {
+            BASIC,
+            GOLD
+        }
+
+        record Fax(String number) {}
+
+        record State(String adress, Tier tier, List<Fax> faxes) {}
+
+        record Move(String to) implements Command<Long> {}
+
+        long on(Move move, Context<State> customer) {
+            return 0;
+        }
+    }
+
+    @Kind("customer")
+    static final class Careless extends Entity<Careless.State> {
+        enum Tier {
+            BASIC,
+            PREMIUM
+        }
+
+        record State(String address, Tier tier) {}
+    }
+
+    @Kind("customer")
+    static final class Careful extends Entity<Careful.State> {
+        enum Tier {
+            BASIC,
+            @StoredAs("GOLD")
+            PREMIUM
+        }
+
+        @Removed("faxes")
+        record State(@StoredAs("adress") String address, Tier tier, int visits) {}
+
+        @StoredAs("Move")
+        record Relocate(String to) implements Command<Long> {}
+
+        long on(Relocate relocate, Context<State> customer) {
+            return 0;
+        }
+    }
+
+    @Test
+    void incompatibleBuildFailsAndCompatibleOneUpdatesTheFile(@TempDir Path directory) throws IOException {
+        Path file = directory.resolve("entities.schema");
+        EntitySchema.check(Entities.of(new First()), file);
+        String first = Files.readString(file);
+
+        assertThatThrownBy(() -> EntitySchema.check(Entities.of(new Careless()), file))
+                .isInstanceOf(AssertionError.class)
+                .hasMessageContainingAll("state.adress: String", "constant GOLD", "faxes[].number", "command Move.to");
+        assertThat(file).hasContent(first);
+
+        EntitySchema.check(Entities.of(new Careful()), file);
+        assertThat(Files.readAllLines(file)).contains("customer state.visits: int", "customer state.faxes: removed");
+    }
+}
