@@ -35,6 +35,8 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <agrona.version>2.6.0</agrona.version>
+    <!-- The library also runs on this one, which needs no JVM flag. The starter, the tutorials and their tests use it. -->
+    <agrona1.version>1.23.1</agrona1.version>
     <slf4j.version>2.0.20</slf4j.version>
     <netty.version>4.2.21.Final</netty.version>
     <bouncycastle.version>1.87</bouncycastle.version>
@@ -49,6 +51,8 @@
     <jackson.version>2.21.4</jackson.version>
     <!-- The starter is built on the older Spring Boot, and the orders example on the newer one. -->
     <spring-boot3.version>3.5.16</spring-boot3.version>
+    <!-- The Spring Framework of that Spring Boot. -->
+    <spring6.version>6.2.19</spring6.version>
     <spring-boot4.version>4.2.0</spring-boot4.version>
     <picocli.version>4.7.7</picocli.version>
     <micrometer.version>1.18.0</micrometer.version>
@@ -69,7 +73,7 @@
     <errorprone.version>2.42.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
 
-    <!-- The flags every JVM that runs Flotilla needs: kept here once, for Surefire, forks and scripts. The last one is what the option
+    <!-- The flags of a JVM that runs Flotilla on Agrona 2: kept here once, for Surefire, forks and scripts. The last one is what the option
          sun-misc-unsafe-memory-access sets, which JDK 17 refuses: without it, later ones print warnings about Netty and the binding of LMDB. -->
     <flotilla.jvm.flags>--add-opens java.base/jdk.internal.misc=ALL-UNNAMED --add-opens java.base/java.nio=ALL-UNNAMED --add-opens java.base/sun.nio.ch=ALL-UNNAMED --enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow</flotilla.jvm.flags>
     <!-- True where the command line names the tests: then the other executions of Surefire, which would run the same ones, do not. -->

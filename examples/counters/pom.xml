@@ -7,6 +7,12 @@
   <artifactId>flotilla-example-counters</artifactId>
   <name>Flotilla example: the tutorial's service</name>
 
+  <properties>
+    <!-- As in the tutorial's POM: Agrona 1.23, and no JVM flag. -->
+    <agrona.version>${agrona1.version}</agrona.version>
+    <flotilla.jvm.flags/>
+  </properties>
+
   <dependencies>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-rocksdb</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-server</artifactId></dependency>

@@ -7,6 +7,12 @@
   <artifactId>flotilla-example-hello</artifactId>
   <name>Flotilla example: hello</name>
 
+  <properties>
+    <!-- As in the tutorial's POM: Agrona 1.23. These flags only silence the warnings of JDK 24 and later. -->
+    <agrona.version>${agrona1.version}</agrona.version>
+    <flotilla.jvm.flags>--enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow</flotilla.jvm.flags>
+  </properties>
+
   <dependencies>
     <!-- The simulator, for the last step of the tutorial on embedding. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-core</artifactId><type>test-jar</type><scope>test</scope></dependency>

@@ -16,6 +16,8 @@
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-logdb</artifactId><version>${flotilla.version}</version></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-transport</artifactId><version>${flotilla.version}</version></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-testkit</artifactId><version>${flotilla.version}</version><scope>test</scope></dependency>
+    <!-- Replaces Agrona 2, which needs a JVM flag. -->
+    <dependency><groupId>org.agrona</groupId><artifactId>agrona</artifactId><version>1.23.1</version></dependency>
     <!-- Any SLF4J 2 backend works. This one logs to standard error. -->
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>2.0.20</version><scope>runtime</scope></dependency>
   </dependencies>
@@ -29,7 +31,6 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.6.1</version>
         <configuration>
-          <argLine>--add-opens java.base/jdk.internal.misc=ALL-UNNAMED --add-opens java.base/java.nio=ALL-UNNAMED --add-opens java.base/sun.nio.ch=ALL-UNNAMED</argLine>
           <!-- The simulator needs the test kit's Logback as the only backend. -->
           <classpathDependencyExcludes>org.slf4j:slf4j-simple</classpathDependencyExcludes>
         </configuration>

@@ -7,6 +7,12 @@
   <artifactId>flotilla-example-orders</artifactId>
   <name>Flotilla example: orders</name>
 
+  <properties>
+    <!-- As in an application of the starter: Agrona 1.23, and no JVM flag. -->
+    <agrona.version>${agrona1.version}</agrona.version>
+    <flotilla.jvm.flags/>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.flotilla</groupId><artifactId>flotilla-spring-boot-starter</artifactId><version>${project.version}</version>

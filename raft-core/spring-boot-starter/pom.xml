@@ -7,18 +7,40 @@
   <artifactId>flotilla-spring-boot-starter</artifactId>
   <name>Flotilla: Spring Boot starter</name>
 
-  <properties><flotilla.module>io.flotilla.spring</flotilla.module></properties>
+  <properties>
+    <flotilla.module>io.flotilla.spring</flotilla.module>
+    <!-- An application needs no JVM flag, so the tests have none. -->
+    <agrona.version>${agrona1.version}</agrona.version>
+    <flotilla.jvm.flags/>
+  </properties>
 
   <dependencies>
-    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-shards</artifactId></dependency>
-    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-rocksdb</artifactId><version>${project.version}</version></dependency>
-    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-json</artifactId><version>${project.version}</version></dependency>
+    <!-- Agrona 1.23. The other dependencies exclude theirs, because Gradle would take the highest version. -->
+    <dependency><groupId>org.agrona</groupId><artifactId>agrona</artifactId></dependency>
+    <dependency>
+      <groupId>io.flotilla</groupId><artifactId>flotilla-shards</artifactId>
+      <exclusions><exclusion><groupId>org.agrona</groupId><artifactId>agrona</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.flotilla</groupId><artifactId>flotilla-rocksdb</artifactId><version>${project.version}</version>
+      <exclusions><exclusion><groupId>org.agrona</groupId><artifactId>agrona</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.flotilla</groupId><artifactId>flotilla-json</artifactId><version>${project.version}</version>
+      <exclusions><exclusion><groupId>org.agrona</groupId><artifactId>agrona</artifactId></exclusion></exclusions>
+    </dependency>
     <!-- Spring Boot 3 manages Netty 4.1, so the server gets the transport that has its own Netty. -->
     <dependency>
       <groupId>io.flotilla</groupId><artifactId>flotilla-server</artifactId>
-      <exclusions><exclusion><groupId>io.flotilla</groupId><artifactId>flotilla-raft-transport</artifactId></exclusion></exclusions>
+      <exclusions>
+        <exclusion><groupId>io.flotilla</groupId><artifactId>flotilla-raft-transport</artifactId></exclusion>
+        <exclusion><groupId>org.agrona</groupId><artifactId>agrona</artifactId></exclusion>
+      </exclusions>
     </dependency>
-    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-transport-shaded</artifactId><version>${project.version}</version></dependency>
+    <dependency>
+      <groupId>io.flotilla</groupId><artifactId>flotilla-raft-transport-shaded</artifactId><version>${project.version}</version>
+      <exclusions><exclusion><groupId>org.agrona</groupId><artifactId>agrona</artifactId></exclusion></exclusions>
+    </dependency>
     <!-- The older version, because Gradle would raise an application to a newer one. The application's own version replaces it. -->
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter</artifactId><version>${spring-boot3.version}</version></dependency>
     <!-- The two versions have their health indicators in different packages. Each is used only if the application has it. -->

@@ -13,5 +13,5 @@ USER 10001:10001
 VOLUME /data
 EXPOSE 7001 7100
 # A replaced pod has a new address, but by default the JVM keeps the old one for 30 s, and a failed lookup for 10 s.
-ENTRYPOINT ["java", "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED", "-XX:+ExitOnOutOfMemoryError", "-Dsun.net.inetaddr.ttl=2", "-Djava.security.properties=/opt/counters/dns.security", "-cp", "/opt/counters/classes:/opt/counters/dependency/*", "Counters"]
+ENTRYPOINT ["java", "-XX:+ExitOnOutOfMemoryError", "-Dsun.net.inetaddr.ttl=2", "-Djava.security.properties=/opt/counters/dns.security", "-cp", "/opt/counters/classes:/opt/counters/dependency/*", "Counters"]
 CMD ["/etc/counters/counters.conf"]

@@ -18,7 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The standard log store, backed by LMDB. The JVM needs {@code --add-opens} for {@code java.base/jdk.internal.misc}.
+ * The standard log store, backed by LMDB. With Agrona 2, the JVM needs {@code --add-opens} for {@code
+ * java.base/jdk.internal.misc}.
  *
  * <p>A store needs its own directory, and creates files that only their owner can read. Interrupting a caller does not
  * affect an open store.

@@ -4,7 +4,6 @@ import jnr.ffi.LibraryLoader;
 import jnr.ffi.types.size_t;
 import jnr.ffi.types.uintptr_t;
 import org.agrona.DirectBuffer;
-import org.agrona.UnsafeApi;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,16 +18,20 @@ final class ReadAhead {
     /** Public so that JNR can implement it. */
     public interface CLibrary {
         int madvise(@uintptr_t long address, @size_t long length, int advice);
+
+        int getpagesize();
     }
 
     /** Loaded on first use. */
     private static final class Loaded {
         static final @Nullable CLibrary C = load();
+        static final int PAGE_BYTES = C == null ? 1 : C.getpagesize();
 
         private static @Nullable CLibrary load() {
             try {
                 CLibrary library = LibraryLoader.create(CLibrary.class).load("c");
                 library.madvise(0, 0, MADV_WILLNEED); // JNR reports a missing function only when it is called
+                library.getpagesize();
                 return library;
             } catch (LinkageError e) {
                 return null;
@@ -45,7 +48,7 @@ final class ReadAhead {
     static void prefetch(DirectBuffer value, int offset, int length) {
         if (length >= MIN_BYTES && value.byteArray() == null && Loaded.C != null) {
             long start = value.addressOffset() + offset;
-            long pageStart = start & -UnsafeApi.pageSize();
+            long pageStart = start & -Loaded.PAGE_BYTES;
             Loaded.C.madvise(pageStart, start + length - pageStart, MADV_WILLNEED);
         }
     }

@@ -3,25 +3,33 @@ package io.flotilla.engine.runtime;
 import io.flotilla.FlotillaException;
 import org.agrona.DirectBuffer;
 
-/** Checks at startup for the JVM flag that Agrona needs for memory access, before Agrona can fail without it. */
+/**
+ * Checks at startup for the JVM flag that Agrona 2 needs for memory access, before Agrona can fail without it. The
+ * library also runs on Agrona 1.23, which needs no flag.
+ */
 public final class JvmFlags {
     private static final String NEEDED = "jdk.internal.misc";
 
     private JvmFlags() {}
 
-    /** @throws FlotillaException.InvalidRequest naming the flag, if this JVM was started without it */
+    /** @throws FlotillaException.InvalidRequest naming the flag, if it is needed and missing */
     public static void require() {
         Module agrona = DirectBuffer.class.getModule();
-        if (!isOpenTo(agrona)) {
-            throw new FlotillaException.InvalidRequest("this JVM was started without the flag that Flotilla needs:"
+        if (!isOpenTo(agrona) && isAgrona2()) {
+            throw new FlotillaException.InvalidRequest("this JVM was started without the flag that Agrona 2 needs:"
                     + " --add-opens java.base/jdk.internal.misc="
                     + (agrona.isNamed() ? agrona.getName() : "ALL-UNNAMED")
                     + " (for a runnable jar, the line Add-Opens:"
-                    + " java.base/jdk.internal.misc in its manifest)");
+                    + " java.base/jdk.internal.misc in its manifest). Add it, or depend on org.agrona:agrona:1.23.1,"
+ + " which needs no flag");
         }
     }
 
     static boolean isOpenTo(Module module) {
         return Object.class.getModule().isExported(NEEDED, module);
+    }
+
+    private static boolean isAgrona2() {
+        return DirectBuffer.class.getResource("UnsafeApi.class") != null;
     }
 }

@@ -71,9 +71,8 @@ class DeploymentFilesTest {
     void unitAndImageRunThisRelease() throws IOException {
         ServerSettings settings = ServerSettings.load(Path.of("deploy/counters.conf"), "");
         assertThat(settings.bootstrap()).isEqualTo(ServerSettings.BootstrapMode.MANUAL);
-        String flag = "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED";
-        assertThat(read("counters.service")).contains(flag, "RequiresMountsFor=" + settings.directory());
-        assertThat(read("Dockerfile")).contains(flag, "COPY flotilla-" + ClusterServer.release());
+        assertThat(read("counters.service")).contains("RequiresMountsFor=" + settings.directory());
+        assertThat(read("Dockerfile")).contains("COPY flotilla-" + ClusterServer.release());
     }
 
     @Test

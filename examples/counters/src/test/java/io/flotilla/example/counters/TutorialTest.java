@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import org.agrona.DirectBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,6 +42,18 @@ class TutorialTest {
     void tutorialShowsTheWholeSources() throws IOException {
         assertThat(blocks("raft-core/docs/start/tutorial.md", "java"))
                 .containsExactly(source("Counters"), source("Count"));
+    }
+
+    /** The tests of both tutorials run on the Agrona of this class path. */
+    @Test
+    void pomsOfTheTutorialsNameTheTestedAgrona() {
+        String version = DirectBuffer.class.getPackage().getImplementationVersion();
+
+        for (String example : List.of("counters", "hello")) {
+            assertThat(ROOT.resolve("examples/" + example + "/tutorial-pom.xml"))
+                    .content()
+                    .contains("<artifactId>agrona</artifactId><version>" + version + "<");
+        }
     }
 
     /** Only the ports and Maven differ from the page. A text block lists lines that the commands must print. */

@@ -15,36 +15,27 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** If the JVM lacks a flag or a resource, the error names it. */
+/** On Agrona 1.23, the JVM needs no flag. If it lacks a resource, the error names it. */
 @Tag("long")
 class BareJvmTest {
-    private static final String FLAG = "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED";
-
     @TempDir
     Path directory;
 
     @Test
-    void withoutItsFlagsAHostIsNotOpened() throws IOException {
-        assertThat(run())
-                .contains("InvalidRequest: this JVM was started without the flag")
-                .contains("--add-opens java.base/jdk.internal.misc=ALL-UNNAMED");
-    }
-
-    @Test
     void withoutATemporaryDirectoryAHostIsNotOpened() throws IOException {
         Path file = Files.writeString(directory.resolve("file"), "no directory");
-        assertThat(run(FLAG, "-Djava.io.tmpdir=" + file))
+        assertThat(run("-Djava.io.tmpdir=" + file))
                 .contains("BadDirectory: the native library of LMDB cannot be loaded")
                 .contains(file.toString())
                 .contains("-Djava.io.tmpdir");
     }
 
     @Test
-    void withBothItWorks() throws IOException {
-        assertThat(run(FLAG)).endsWith("hello, world");
+    void hostRunsWithoutAnyFlag() throws IOException {
+        assertThat(run()).endsWith("hello, world");
     }
 
-    /** The flags are those of the root pom, which this JVM was started with. */
+    /** The flags are those of this module's pom, which this JVM was started with. */
     @Test
     void withTheFlagsOfTheBuildNoJvmWarnsOfAnything() throws IOException {
         String[] flags = ManagementFactory.getRuntimeMXBean().getInputArguments().stream()

@@ -41,7 +41,6 @@ class EmbeddingPageTest {
         Path output = directory.resolve(program + ".out");
         List<String> command = ChildJvm.bareCommand(
                 Class.forName("io.flotilla.example.tutorial." + program),
-                "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED",
                 "-Djava.io.tmpdir=" + directory,
                 "-Dports=" + ports);
         Process process = new ProcessBuilder(command)

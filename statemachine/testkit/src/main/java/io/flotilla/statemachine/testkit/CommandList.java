@@ -37,14 +37,16 @@ public final class CommandList implements CommandBatch {
     }
 
     /**
-     * Names the flag that Agrona needs, as {@code NodeHost.open} does. This module cannot use the check in raft-core.
+     * Names the flag that Agrona 2 needs, as {@code NodeHost.open} does. This module cannot use the check in raft-core.
      */
     static void requireJvmFlag() {
         Module agrona = DirectBuffer.class.getModule();
-        if (!Object.class.getModule().isExported("jdk.internal.misc", agrona)) {
-            throw new IllegalStateException("this JVM was started without the flag that Flotilla needs:"
+        if (!Object.class.getModule().isExported("jdk.internal.misc", agrona)
+                && DirectBuffer.class.getResource("UnsafeApi.class") != null) {
+            throw new IllegalStateException("this JVM was started without the flag that Agrona 2 needs:"
                     + " --add-opens java.base/jdk.internal.misc="
-                    + (agrona.isNamed() ? agrona.getName() : "ALL-UNNAMED"));
+                    + (agrona.isNamed() ? agrona.getName() : "ALL-UNNAMED")
+ + ". Add it, or depend on org.agrona:agrona:1.23.1, which needs no flag");
         }
     }
 
