@@ -19,6 +19,8 @@
         <exclusion><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-logging</artifactId></exclusion>
       </exclusions>
     </dependency>
+    <!-- The signatures of @FlotillaTest name its types. -->
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-test</artifactId><version>${spring-boot3.version}</version><scope>test</scope></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-cli</artifactId><scope>test</scope></dependency>
     <dependency>
       <groupId>io.flotilla</groupId><artifactId>flotilla-shards-testkit</artifactId><version>${project.version}</version><scope>test</scope>

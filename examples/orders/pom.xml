@@ -11,6 +11,8 @@
     <!-- As in an application of the starter: Agrona 1.23, and no JVM flag. -->
     <agrona.version>${agrona1.version}</agrona.version>
     <flotilla.jvm.flags/>
+    <!-- The version of Spring Boot 4, whose tests do not run on JUnit 5. -->
+    <junit.version>6.1.3</junit.version>
   </properties>
 
   <dependencies>
@@ -24,6 +26,7 @@
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-webmvc</artifactId><version>${spring-boot4.version}</version></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-actuator</artifactId><version>${spring-boot4.version}</version></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-shards-testkit</artifactId><version>${project.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-test</artifactId><version>${spring-boot4.version}</version><scope>test</scope></dependency>
     <!-- Only the demo uses these two, to show the status and to start server processes. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-cli</artifactId></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-infrastructure</artifactId><version>${project.version}</version></dependency>

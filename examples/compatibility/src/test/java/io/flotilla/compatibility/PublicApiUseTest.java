@@ -40,8 +40,8 @@ class PublicApiUseTest {
     /** The types of other modules that the module of {@code member} uses, and that no surface promises. */
     private static Set<String> internalTypesUsedBy(Class<?> member) throws IOException {
         Set<String> promised = new HashSet<>();
-        for (Surface surface :
-                List.of(Surface.LIBRARY, Surface.MICROMETER, Surface.ROCKSDB, Surface.SERVER, Surface.SHARDS)) {
+        for (Surface surface : List.of(
+                Surface.LIBRARY, Surface.MICROMETER, Surface.ROCKSDB, Surface.SERVER, Surface.SHARDS, Surface.JSON)) {
             surface.types().forEach(type -> promised.add(type.getName()));
         }
         JavaClasses module = new ClassFileImporter()

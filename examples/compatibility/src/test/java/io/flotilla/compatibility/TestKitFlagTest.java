@@ -32,7 +32,8 @@ class TestKitFlagTest {
                             "test", "a", Path.of("target/never-opened"), LmdbLogDb.factory(), transport())
                     .listenAddress("127.0.0.1:0")
                     .build()),
-            () -> ClusterClient.connect(ClientConfig.builder("test", List.of("127.0.0.1:26110"), transport()).build()),
+            () -> ClusterClient.connect(ClientConfig.builder("test", List.of("127.0.0.1:26110"), transport())
+                    .build()),
             () -> new Stage(3, 1, EngineConfig.DEFAULT),
             () -> Simulation.run(Scenario.ofSeed(1, 100)),
             () -> new Seeds("mvn test", Setup.USUAL, seed -> Scenario.ofSeed(seed, 100)).run(1, 1, 1),

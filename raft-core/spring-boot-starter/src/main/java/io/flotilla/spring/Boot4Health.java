@@ -5,12 +5,14 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClas
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 
 /** The health indicators {@code flotilla} and {@code flotillaLiveness}, for the Actuator of Spring Boot 4. */
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnClass(HealthIndicator.class)
 @ConditionalOnMissingClass("org.springframework.boot.actuate.health.HealthIndicator")
+@Conditional(Switches.OnHealth.class)
 final class Boot4Health {
     @Bean
     HealthIndicator flotillaHealthIndicator(Probes probes) {

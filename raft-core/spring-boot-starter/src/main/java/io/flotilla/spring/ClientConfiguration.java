@@ -10,6 +10,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
+import org.springframework.core.io.ResourceLoader;
 
 /** The beans of a client. The start fails if the servers refuse it, but not if they are down. */
 @Configuration(proxyBeanMethods = false)
@@ -17,10 +18,15 @@ import org.springframework.core.env.Environment;
 @Lazy(false)
 final class ClientConfiguration {
     @Bean
-    ClusterClient flotillaClient(Environment environment, ObjectProvider<FlotillaCustomizer> customizers) {
-        ClientConfig.Builder config = FlotillaProperties.ofClient(environment).clientConfig();
+    ClusterClient flotillaClient(
+            Environment environment,
+            ResourceLoader resources,
+            CallbackThreads callbacks,
+            ObjectProvider<FlotillaCustomizer> customizers) {
+        FlotillaProperties properties = FlotillaProperties.ofClient(environment, resources);
+        ClientConfig.Builder config = properties.clientConfig().completionExecutor(callbacks.executor());
         customizers.orderedStream().forEach(each -> each.customizeClient(config));
-        return ClusterClient.connect(config.build());
+        return properties.explaining(() -> ClusterClient.connect(config.build()));
     }
 
     @Bean

@@ -8,17 +8,22 @@ import io.flotilla.shards.PartitionMachine;
 import io.flotilla.shards.Shards;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Import;
+import org.springframework.core.io.ResourceLoader;
 
 /**
  * Gives an application a {@link Shards} bean, from the properties that begin with {@code flotilla.}. An unknown or
- * invalid property fails the start. An application that defines its own {@code Shards} bean, as a test may, gets no
- * beans from here.
+ * invalid property fails the start. An application that defines its own {@code Shards} bean, or sets {@code
+ * flotilla.enabled=false}, gets no beans from here. {@link FlotillaTest} runs the service in memory.
  *
  * <p>With a {@link PartitionMachine} bean, the application is a server, and also has a {@link ClusterServer} bean. All
  * groups share a singleton state machine, on several threads; with the prototype scope, each replica has its own. The
  * server uses an {@link EventSink}, a {@link KeyAccess} and a {@code MeterRegistry} bean, if there is one. Without a
  * state machine, the application is a client, and also has a {@link ClusterClient} bean.
+ *
+ * <p>Futures complete on threads of the starter, so a callback never runs on an apply thread or an event loop.
  *
  * <p>The context owns the server or client. It closes it after the web server has stopped, and after the beans that
  * depend on it.
@@ -27,7 +32,13 @@ import org.springframework.context.annotation.Import;
  */
 @AutoConfiguration
 @ConditionalOnMissingBean(Shards.class)
+@Conditional(Switches.OnStarter.class)
 @Import({ServerConfiguration.class, ClientConfiguration.class, Boot3Health.class, Boot4Health.class})
 public final class FlotillaAutoConfiguration {
     private FlotillaAutoConfiguration() {}
+
+    @Bean
+    static CallbackThreads flotillaCallbackThreads(ResourceLoader resources) {
+        return new CallbackThreads(resources.getClassLoader());
+    }
 }

@@ -11,122 +11,155 @@ import io.flotilla.transport.NettyTransportConfig;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.springframework.core.env.Environment;
+import org.springframework.core.io.ResourceLoader;
 
-/** Converts the properties of a server or a client. An {@code InvalidRequest} names the invalid property. */
+/** Converts the properties of a server or a client. Its methods throw a {@link StartFailure} for an invalid one. */
 final class FlotillaProperties {
     private static final String GROUPS = "groups";
     private static final String VERSION = "application.version";
     private static final String MEMORY = "state.memory.bytes";
-    private static final List<String> SERVICE = List.of(GROUPS, VERSION, MEMORY);
-    private static final List<String> SERVER =
-            Stream.concat(ServerSettings.names().stream(), SERVICE.stream()).toList();
-    private static final List<String> CLIENT =
-            List.of("deployment", "seeds", "name", "tls.ca", "tls.certificate", "tls.key", "insecure");
 
-    private static final Pattern SIZE = Pattern.compile("([0-9]{1,6}) ?([KMGT])iB?|[0-9]{1,18}");
+    static final List<String> SERVER =
+            withSwitches(Stream.concat(ServerSettings.names().stream(), Stream.of(GROUPS, VERSION, MEMORY)));
+    static final List<String> CLIENT =
+            withSwitches(Stream.of("deployment", "seeds", "name", "tls.ca", "tls.certificate", "tls.key", "insecure"));
+
     private static final long MIN_MEMORY_BYTES = 8 << 20;
+    private static final long DEFAULT_MEMORY_BYTES = 256 << 20;
 
     /** By name, without the prefix. */
-    private final Map<String, String> values;
+    private final Map<String, Property> values = new TreeMap<>();
 
-    private FlotillaProperties(Map<String, String> values) {
-        this.values = values;
+    private final ResourceLoader resources;
+
+    private FlotillaProperties(PropertyReader reader, List<String> names, ResourceLoader resources) {
+        this.resources = resources;
+        names.forEach(name -> reader.find(name).ifPresent(property -> values.put(name, property)));
     }
 
-    static FlotillaProperties ofServer(Environment environment) {
-        String remedy =
-                "only a client has it, and the PartitionMachine bean makes this application a server; remove it";
-        return new FlotillaProperties(new PropertyReader(SERVER, CLIENT, remedy).read(environment));
+    static FlotillaProperties ofServer(Environment environment, ResourceLoader resources) {
+        PropertyReader reader = new PropertyReader(environment);
+        reader.refuseOthers(
+                SERVER,
+                CLIENT,
+                "only a client has it, and the PartitionMachine bean makes this application a server; remove it");
+        return new FlotillaProperties(reader, SERVER, resources);
     }
 
-    static FlotillaProperties ofClient(Environment environment) {
-        String remedy = "only a server has it; add a PartitionMachine bean, or remove it";
-        return new FlotillaProperties(new PropertyReader(CLIENT, SERVER, remedy).read(environment));
+    static FlotillaProperties ofClient(Environment environment, ResourceLoader resources) {
+        PropertyReader reader = new PropertyReader(environment);
+        reader.refuseOthers(CLIENT, SERVER, "only a server has it; add a PartitionMachine bean, or remove it");
+        return new FlotillaProperties(reader, CLIENT, resources);
+    }
+
+    /** Has only the application version, because the other properties may need the variables and files of a server. */
+    static FlotillaProperties ofTest(Environment environment, ResourceLoader resources) {
+        return new FlotillaProperties(new PropertyReader(environment), List.of(VERSION), resources);
     }
 
     ServerSettings serverSettings() {
         Map<String, String> entries = new TreeMap<>();
-        values.forEach((name, value) -> entries.put(PREFIX + name, value));
-        SERVICE.forEach(name -> entries.remove(PREFIX + name));
-        return ServerSettings.of(entries, PREFIX);
+        ServerSettings.names().forEach(name -> text(name).ifPresent(text -> entries.put(PREFIX + name, text)));
+        return explaining(() -> ServerSettings.of(entries, PREFIX));
     }
 
     int groups() {
-        return number(GROUPS, 1, Shards.MAX_GROUPS);
+        return get(GROUPS).map(each -> each.number(1, Shards.MAX_GROUPS)).orElse(1);
     }
 
     int applicationVersion() {
-        return number(VERSION, 0, Integer.MAX_VALUE);
+        return get(VERSION).map(each -> each.number(0, Integer.MAX_VALUE)).orElse(0);
     }
 
     long stateMemoryBytes() {
-        String text = values.getOrDefault(MEMORY, "256MiB");
-        Matcher size = SIZE.matcher(text);
-        if (size.matches()) {
-            long bytes = size.group(1) == null
-                    ? Long.parseLong(text)
-                    : Long.parseLong(size.group(1)) << (10 * (1 + "KMGT".indexOf(size.group(2))));
-            if (bytes >= MIN_MEMORY_BYTES) {
-                return bytes;
-            }
+        long bytes = get(MEMORY).map(PropertyValues::bytes).orElse(DEFAULT_MEMORY_BYTES);
+        if (bytes < MIN_MEMORY_BYTES) {
+            throw get(MEMORY).orElseThrow().refused("write a size of at least 8MiB, such as 512MB or 4GiB");
         }
-        throw invalid(MEMORY, "write a size of at least 8MiB, such as 512MiB or 4GiB, not " + text);
+        return bytes;
     }
 
     ClientConfig.Builder clientConfig() {
-        String seeds = values.get("seeds");
-        if (seeds == null || seeds.contains("=")) {
-            throw invalid(
-                    "seeds",
-                    "an application without a PartitionMachine bean is a client; give it the host:port of"
-                            + " some servers, with commas between them and without ids");
-        }
-        var transport = NettyTransport.factory(transport());
-        try {
-            ClientConfig.Builder config = ClientConfig.builder(
-                    values.getOrDefault("deployment", "flotilla"), List.of(seeds.split(",", -1)), transport);
-            if (values.containsKey("name")) {
-                config.name(values.get("name"));
+        return explaining(() -> {
+            String seeds = text("seeds").orElse("");
+            if (seeds.isEmpty() || seeds.contains("=")) {
+                throw new FlotillaException.InvalidRequest(PREFIX + "seeds: an application without a PartitionMachine"
+                        + " bean is a client; give it the host:port of some servers, with commas between them and"
+                        + " without ids");
             }
+            ClientConfig.Builder config = ClientConfig.builder(
+                    text("deployment").orElse("flotilla"),
+                    Stream.of(seeds.split(",", -1)).map(String::strip).toList(),
+                    NettyTransport.factory(transport()));
+            text("name").ifPresent(config::name);
             config.build();
             return config;
-        } catch (FlotillaException.InvalidRequest e) {
-            throw new FlotillaException.InvalidRequest("the settings " + PREFIX + "*: " + e.getMessage(), e);
+        });
+    }
+
+    /** Runs a step of the start, and adds to its failure the origins of the properties that the message mentions. */
+    <T> T explaining(Supplier<T> step) {
+        try {
+            return step.get();
+        } catch (FlotillaException e) {
+            String message = String.valueOf(e.getMessage());
+            throw new StartFailure(
+                    e,
+                    values.entrySet().stream()
+                            .filter(entry -> isMentioned(entry.getKey(), entry.getValue(), message))
+                            .map(entry -> entry.getValue().describe())
+                            .toList());
         }
+    }
+
+    /** A value of one character would also match the words and numbers of a remedy. */
+    private static boolean isMentioned(String name, Property property, String message) {
+        Stream<String> parts =
+                Stream.of(property.text().split("\\s*[,=]\\s*", -1)).filter(part -> part.length() > 1);
+        return Stream.concat(Stream.of(name, PREFIX + name), parts)
+                .map(word -> Pattern.compile("(?<![\\w.])" + Pattern.quote(word) + "(?!\\w|[.:]\\w)"))
+                .anyMatch(word -> word.matcher(message).find());
     }
 
     private NettyTransportConfig transport() {
-        String insecure = values.getOrDefault("insecure", "false");
-        if (!insecure.matches("(?i)true|false")) {
-            throw invalid("insecure", "it must be true or false, not " + insecure);
-        }
-        boolean plaintext = Boolean.parseBoolean(insecure);
-        String ca = values.get("tls.ca");
-        String certificate = values.get("tls.certificate");
-        String key = values.get("tls.key");
-        if (ca == null && certificate == null && key == null) {
+        boolean plaintext = get("insecure").map(Property::flag).orElse(false);
+        List<Path> files = Stream.of("tls.ca", "tls.certificate", "tls.key")
+                .flatMap(name -> text(name).stream())
+                .map(Path::of)
+                .toList();
+        if (files.isEmpty()) {
             return plaintext ? NettyTransportConfig.plaintext() : NettyTransportConfig.loopback();
-        } else if (ca == null || certificate == null || key == null || plaintext) {
-            throw invalid("tls.*", "TLS needs all of tls.ca, tls.certificate and tls.key, and insecure must be off");
+        } else if (files.size() < 3 || plaintext) {
+            throw new FlotillaException.InvalidRequest(
+                    PREFIX + "tls.*: TLS needs all of tls.ca, tls.certificate and tls.key, and insecure must be off");
         }
-        return NettyTransportConfig.mutualTls(Path.of(ca), Path.of(certificate), Path.of(key));
+        return NettyTransportConfig.mutualTls(files.get(0), files.get(1), files.get(2));
     }
 
-    /** The default is {@code least}. */
-    private int number(String name, int least, int most) {
-        String text = values.getOrDefault(name, String.valueOf(least));
-        if (!text.matches("[0-9]{1,10}") || Long.parseLong(text) < least || Long.parseLong(text) > most) {
-            throw invalid(name, "it must be a number within " + least + ".." + most + ", not " + text);
-        }
-        return Integer.parseInt(text);
+    /** The value as a settings file would have it. */
+    private Optional<String> text(String name) {
+        return get(name).map(property -> switch (name) {
+            case "directory", "state.directory" -> PropertyValues.directory(property);
+            case "tls.ca", "tls.certificate", "tls.key" -> PropertyValues.file(property, resources);
+            case "election.timeout", "replace.after", "check.interval" -> PropertyValues.time(property);
+            case "log.budget.bytes" -> Long.toString(PropertyValues.bytes(property));
+            case "insecure" -> Boolean.toString(property.flag());
+            default -> property.text();
+        });
     }
 
-    private static FlotillaException invalid(String name, String problem) {
-        return new FlotillaException.InvalidRequest(PREFIX + name + ": " + problem);
+    private Optional<Property> get(String name) {
+        return Optional.ofNullable(values.get(name));
+    }
+
+    private static List<String> withSwitches(Stream<String> names) {
+        return Stream.concat(names, Stream.of(Switches.STARTER, Switches.PROBLEM_DETAILS))
+                .toList();
     }
 }

@@ -35,6 +35,10 @@ record Probes(Supplier<Report> health, BooleanSupplier live) {
         return new Probes(() -> healthOf(client), () -> true);
     }
 
+    static Probes alwaysUp() {
+        return new Probes(() -> new Report("UP", List.of(), List.of()), () -> true);
+    }
+
     String liveness() {
         return live.getAsBoolean() ? "UP" : "DOWN";
     }

@@ -1,16 +1,19 @@
 package io.flotilla.spring;
 
-import io.flotilla.FlotillaException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.PropertySourcesPlaceholdersResolver;
+import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
@@ -21,73 +24,134 @@ import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 /**
- * Reads the texts of Flotilla's properties from Spring's environment, and refuses unknown names.
- *
- * @param names the properties of this application's role, without the prefix
- * @param otherRole the properties of a client if this is a server, and the reverse
- * @param remedy for a name that only the other role has
+ * Finds Flotilla's properties in Spring's environment. A name may have a dash for any of its dots, and Spring Boot adds
+ * its other relaxed forms. All names that its methods take are without the prefix.
  */
-record PropertyReader(List<String> names, List<String> otherRole, String remedy) {
+record PropertyReader(Environment environment) {
     static final String PREFIX = "flotilla.";
 
     private static final Logger LOG = LoggerFactory.getLogger(PropertyReader.class);
     private static final ConfigurationPropertyName ROOT = ConfigurationPropertyName.of("flotilla");
+    private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{([^}]*)}");
 
-    /** Returns the values by name, without the prefix. The items of a list are joined with commas. */
-    Map<String, String> read(Environment environment) {
+    /** An empty value may be a missing variable, and the defaults of these could start the wrong cluster. */
+    private static final List<String> NEVER_EMPTY = List.of("directory", "deployment", "bootstrap");
+
+    /** The first source that has any spelling decides. An empty value there means that the property is not set. */
+    Optional<Property> find(String name) {
         for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
-            if (source instanceof IterableConfigurationPropertySource listed) {
-                boolean isShared = source.getUnderlyingSource() instanceof PropertySource<?> origin
-                        && (origin instanceof SystemEnvironmentPropertySource
-                                || origin.getName().equals(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME));
-                listed.stream().filter(ROOT::isAncestorOf).forEach(name -> check(name, isShared));
+            Property found = null;
+            for (ConfigurationPropertyName spelling : spellings(name)) {
+                Property next = bind(source, spelling, isList(name));
+                if (found != null && next != null && !found.text().equals(next.text())) {
+                    throw next.invalid("it is also set as " + found.name() + "; remove one");
+                }
+                found = found == null ? next : found;
+            }
+            if (found != null) {
+                return checked(name, found);
             }
         }
-        Binder binder = Binder.get(environment);
-        Map<String, String> values = new TreeMap<>();
-        for (String name : names) {
-            if (isList(name)) {
-                binder.bind(PREFIX + name, Bindable.listOf(String.class))
-                        .ifBound(items -> values.put(name, String.join(",", items)));
-            } else {
-                binder.bind(PREFIX + name, String.class).ifBound(text -> values.put(name, text.strip()));
-            }
-        }
-        return values;
+        return Optional.empty();
     }
 
     /**
-     * @param isShared whether the source is an environment variable or a system property. The tool, Kubernetes and
-     *     builds also set those with this prefix, so an unknown name fails only if it looks like a typo of a setting
+     * Refuses every property that is not among {@code names}.
+     *
+     * @param otherRole the properties of a client if this is a server, and the reverse
+     * @param remedy for a name that only the other role has
      */
-    private void check(ConfigurationPropertyName property, boolean isShared) {
-        if (names.stream().anyMatch(name -> matches(name, property))) {
-            return;
-        } else if (otherRole.stream().anyMatch(name -> matches(name, property))) {
-            throw new FlotillaException.InvalidRequest(property + ": " + remedy);
+    void refuseOthers(List<String> names, List<String> otherRole, String remedy) {
+        for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
+            if (source instanceof IterableConfigurationPropertySource listed) {
+                for (ConfigurationPropertyName name :
+                        listed.stream().filter(ROOT::isAncestorOf).toList()) {
+                    Property property = new Property(name.toString(), "", originOf(source, name));
+                    if (isAmong(names, name)) {
+                        continue;
+                    } else if (isAmong(otherRole, name)) {
+                        throw property.invalid(remedy);
+                    }
+                    refuseUnknown(property, names, isShared(source));
+                }
+            }
         }
-        Optional<String> meant = nearest(property.toString().replaceFirst("^flotilla\\.", ""));
-        if (isShared && meant.isEmpty()) {
-            LOG.warn("a variable or system property sets {}, which is not a setting, and is ignored", property);
-            return;
-        }
-        throw new FlotillaException.InvalidRequest(property + (isShared ? ", from a variable or system property" : "")
-                + ": unknown setting"
-                + meant.map(name -> "; did you mean " + PREFIX + name + "?").orElse(".")
-                + " The settings are " + names);
     }
 
-    private static boolean matches(String name, ConfigurationPropertyName property) {
-        ConfigurationPropertyName known = ConfigurationPropertyName.of(PREFIX + name);
-        return known.equals(property)
-                || (isList(name) && known.isParentOf(property) && property.isLastElementIndexed());
+    private @Nullable Property bind(
+            ConfigurationPropertySource source, ConfigurationPropertyName name, boolean isList) {
+        Binder binder = new Binder(List.of(source), new PropertySourcesPlaceholdersResolver(environment));
+        if (source.getConfigurationProperty(name) != null) {
+            String text = binder.bind(name, Bindable.of(String.class)).orElse("");
+            return new Property(name.toString(), String.valueOf(text).strip(), originOf(source, name));
+        }
+        List<String> items =
+                isList ? binder.bind(name, Bindable.listOf(String.class)).orElse(null) : null;
+        return items == null
+                ? null
+                : new Property(name.toString(), String.join(",", items), originOf(source, name.append("[0]")));
+    }
+
+    private static Optional<Property> checked(String name, Property property) {
+        Matcher placeholder = PLACEHOLDER.matcher(property.text());
+        if (placeholder.find()) {
+            throw property.invalid("the placeholder " + placeholder.group() + " has no value; set "
+                    + placeholder.group(1) + ", or write a default after a colon");
+        } else if (property.text().isEmpty() && NEVER_EMPTY.contains(name)) {
+            throw property.invalid("it is empty; give it a value");
+        }
+        return property.text().isEmpty() ? Optional.empty() : Optional.of(property);
+    }
+
+    private static void refuseUnknown(Property property, List<String> names, boolean isShared) {
+        Optional<String> meant =
+                nearest(names, property.name().substring(PREFIX.length()).replace('-', '.'));
+        if (meant.isPresent()) {
+            throw property.invalid("unknown setting; did you mean " + PREFIX + meant.get() + "?");
+        } else if (!isShared) {
+            throw property.invalid("unknown setting; remove it, or use one of " + names);
+        }
+        LOG.warn("a variable or system property sets {}, which is not a setting, and is ignored", property.name());
+    }
+
+    /** The tool, Kubernetes and builds also set variables and system properties with this prefix. */
+    private static boolean isShared(ConfigurationPropertySource source) {
+        return source.getUnderlyingSource() instanceof PropertySource<?> origin
+                && (origin instanceof SystemEnvironmentPropertySource
+                        || origin.getName().equals(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME));
+    }
+
+    private static String originOf(ConfigurationPropertySource source, ConfigurationPropertyName name) {
+        ConfigurationProperty property = source.getConfigurationProperty(name);
+        return String.valueOf(property == null || property.getOrigin() == null ? source : property.getOrigin());
+    }
+
+    private static boolean isAmong(List<String> names, ConfigurationPropertyName property) {
+        return names.stream()
+                .anyMatch(name -> spellings(name).stream()
+                        .anyMatch(known -> known.equals(property)
+                                || (isList(name) && known.isParentOf(property) && property.isLastElementIndexed())));
+    }
+
+    private static List<ConfigurationPropertyName> spellings(String name) {
+        String[] words = name.split("[.-]", -1);
+        List<String> all = List.of(PREFIX + words[0]);
+        for (int i = 1; i < words.length; i++) {
+            List<String> longer = new ArrayList<>();
+            for (String start : all) {
+                longer.add(start + "." + words[i]);
+                longer.add(start + "-" + words[i]);
+            }
+            all = longer;
+        }
+        return all.stream().map(ConfigurationPropertyName::of).toList();
     }
 
     private static boolean isList(String name) {
         return name.equals("seeds") || name.equals("initial.members") || name.startsWith("clients.");
     }
 
-    private Optional<String> nearest(String unknown) {
+    private static Optional<String> nearest(List<String> names, String unknown) {
         return names.stream()
                 .filter(name -> distance(unknown, name) <= Math.min(2, name.length() / 4))
                 .min(Comparator.comparingInt(name -> distance(unknown, name)));

@@ -19,6 +19,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
+import org.springframework.core.io.ResourceLoader;
 
 /**
  * The beans of a server. It starts with its bean, and not in a lifecycle phase, so that other beans can call it from
@@ -31,15 +32,15 @@ final class ServerConfiguration {
     private final FlotillaProperties properties;
     private final ServerSettings settings;
 
-    ServerConfiguration(Environment environment) {
-        properties = FlotillaProperties.ofServer(environment);
+    ServerConfiguration(Environment environment, ResourceLoader resources) {
+        properties = FlotillaProperties.ofServer(environment, resources);
         settings = properties.serverSettings();
     }
 
     @Bean
     @ConditionalOnMissingBean
     RocksDbStores flotillaStores() {
-        return new RocksDbStores(settings.stateDirectory(), properties.stateMemoryBytes());
+        return properties.explaining(() -> new RocksDbStores(settings.stateDirectory(), properties.stateMemoryBytes()));
     }
 
     @Bean
@@ -66,14 +67,16 @@ final class ServerConfiguration {
     @Bean
     ClusterServer flotillaServer(
             ShardService service,
+            CallbackThreads callbacks,
             ObjectProvider<KeyAccess> keys,
             ObjectProvider<MeterRegistry> registry,
             ObjectProvider<FlotillaCustomizer> customizers) {
         ClusterServer.Builder server =
                 ShardServer.builder(settings, service, keys.getIfAvailable(() -> (request, key) -> {}));
+        server.host(host -> host.completionExecutor(callbacks.executor()));
         registry.ifAvailable(server::meterRegistry);
         customizers.orderedStream().forEach(each -> each.customizeServer(server));
-        return server.start();
+        return properties.explaining(server::start);
     }
 
     /** @param started makes Spring start the server before this bean's users, and close it after them */

@@ -10,33 +10,46 @@ import io.flotilla.FlotillaException;
 import io.flotilla.GroupCodec;
 import io.flotilla.config.ClientConfig;
 import io.flotilla.json.JsonCodecs;
+import io.flotilla.rocksdb.ReadView;
+import io.flotilla.rocksdb.WriteView;
 import io.flotilla.server.ClusterServer;
 import io.flotilla.shards.EventSink;
 import io.flotilla.shards.InMemoryShards;
 import io.flotilla.shards.KeyAccess;
 import io.flotilla.shards.Partition;
+import io.flotilla.shards.PartitionCommand;
+import io.flotilla.shards.PartitionMachine;
 import io.flotilla.shards.PartitionReader;
 import io.flotilla.shards.Shards;
 import io.flotilla.shards.TypedPartitionMachine;
 import io.flotilla.shards.TypedShards;
+import io.flotilla.statemachine.Result;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.beans.factory.BeanCreationException;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.actuate.health.Status;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationContextInitializer;
 import org.springframework.context.ApplicationEventPublisher;
@@ -232,11 +245,91 @@ class StarterTest {
     }
 
     @Test
-    void wrongPropertyFailsTheStartBeforeAnyFileIsWritten(@TempDir Path directory) {
-        assertThatThrownBy(() -> startServer(directory, beans -> beans.registerBean(Echo.class), "flotilla.replica=5"))
+    @ExtendWith(OutputCaptureExtension.class)
+    void wrongPropertyFailsTheStartInAFewLinesBeforeAnyFileIsWritten(@TempDir Path directory, CapturedOutput output)
+            throws IOException {
+        Path file = Files.writeString(directory.resolve("wrong.properties"), "# first\nflotilla.replica=5");
+
+        assertThatThrownBy(() -> startServer(
+                        directory.resolve("data"),
+                        beans -> beans.registerBean(Echo.class),
+                        "spring.config.import=" + file))
+                .hasRootCauseInstanceOf(FlotillaException.InvalidRequest.class);
+
+        assertThat(output.getAll())
+                .contains("APPLICATION FAILED TO START", "wrong.properties] - 2:")
+                .contains("flotilla.replica: unknown setting; did you mean flotilla.replicas?")
+                .doesNotContain("\tat ");
+        assertThat(directory.resolve("data")).doesNotExist();
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void directoryInUseNamesItsPropertyAndTheAnnotationForTests(@TempDir Path directory, CapturedOutput output) {
+        Consumer<GenericApplicationContext> echo = beans -> beans.registerBean(Echo.class);
+        try (var first = startServer(directory, echo, "flotilla.enabled=true")) {
+            assertThatThrownBy(() -> startServer(directory, echo, "flotilla.enabled=true"))
+                    .isInstanceOf(BeanCreationException.class);
+        }
+        assertThat(output.getAll()).contains("Origin of flotilla.directory", "@FlotillaTest");
+    }
+
+    @Test
+    void switchesTurnOffTheStarterAndItsHealth() {
+        try (var context = start(beans -> beans.registerBean(Echo.class), "flotilla.enabled=false")) {
+            assertThat(context.getBeanDefinitionNames()).noneMatch(name -> name.startsWith("flotilla"));
+        }
+        try (var context =
+                start(beans -> {}, "flotilla.seeds=127.0.0.1:26110", "management.health.flotilla.enabled=false")) {
+            assertThat(context.getBeansOfType(Shards.class)).hasSize(1);
+            assertThat(context.getBeansOfType(HealthIndicator.class)).isEmpty();
+        }
+        assertThatThrownBy(() -> start(beans -> {}, "flotilla.enabled=flase"))
                 .rootCause()
-                .hasMessageStartingWith("flotilla.replica: unknown setting; did you mean flotilla.replicas?");
-        assertThat(directory).isEmptyDirectory();
+                .hasMessage("flotilla.enabled: it must be true or false, not flase");
+    }
+
+    /** Answers only while the test does not hold its lock, so that a callback is attached before the result. */
+    static final class Gated implements PartitionMachine {
+        @Override
+        public synchronized Result update(PartitionCommand command, WriteView partition) {
+            return Result.NONE;
+        }
+
+        @Override
+        public synchronized byte[] lookup(byte[] query, ReadView partition) {
+            return query;
+        }
+    }
+
+    @Test
+    void blockedCallbackOfAServerOrAClientDelaysNoLaterCall(@TempDir Path directory) {
+        Gated machine = new Gated();
+        byte[] key = {1};
+        try (var server = startServer(
+                        directory, beans -> beans.registerBean(Gated.class, () -> machine), "flotilla.enabled=true");
+                var client = start(beans -> {}, "flotilla.seeds=" + addressOf(server))) {
+            for (Shards shards : List.of(server.getBean(Shards.class), client.getBean(Shards.class))) {
+                shards.propose(key, key, TIMEOUT).join();
+                for (Supplier<CompletableFuture<?>> call : List.<Supplier<CompletableFuture<?>>>of(
+                        () -> shards.propose(key, key, TIMEOUT), () -> shards.read(key, key, TIMEOUT))) {
+                    CompletableFuture<String> thread = new CompletableFuture<>();
+                    CompletableFuture<Boolean> released = new CompletableFuture<>();
+                    synchronized (machine) {
+                        var unused = call.get().thenRun(() -> {
+                            thread.complete(Thread.currentThread().getName());
+                            released.join();
+                        });
+                    }
+                    try {
+                        assertThat(thread).succeedsWithin(TIMEOUT).asString().startsWith("flotilla-completion-");
+                        assertThat(shards.propose(key, key, TIMEOUT)).succeedsWithin(TIMEOUT);
+                    } finally {
+                        released.complete(true);
+                    }
+                }
+            }
+        }
     }
 
     @Test
@@ -269,7 +362,9 @@ class StarterTest {
             Consumer<GenericApplicationContext> beans, String... properties) {
         SpringApplication application = new SpringApplication(Application.class);
         application.addInitializers((ApplicationContextInitializer<GenericApplicationContext>) beans::accept);
-        return application.run(Stream.concat(Stream.of(properties), Stream.of("spring.main.banner-mode=off"))
+        return application.run(Stream.concat(
+                        Stream.of(properties),
+                        Stream.of("spring.main.banner-mode=off", "spring.main.web-application-type=none"))
                 .map(property -> "--" + property)
                 .toArray(String[]::new));
     }

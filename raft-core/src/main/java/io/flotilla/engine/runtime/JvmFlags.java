@@ -21,7 +21,7 @@ public final class JvmFlags {
                     + (agrona.isNamed() ? agrona.getName() : "ALL-UNNAMED")
                     + " (for a runnable jar, the line Add-Opens:"
                     + " java.base/jdk.internal.misc in its manifest). Add it, or depend on org.agrona:agrona:1.23.1,"
- + " which needs no flag");
+                    + " which needs no flag");
         }
     }
 

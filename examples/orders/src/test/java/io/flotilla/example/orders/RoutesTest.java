@@ -2,48 +2,38 @@ package io.flotilla.example.orders;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.shards.InMemoryShards;
-import io.flotilla.shards.Shards;
+import io.flotilla.spring.FlotillaTest;
+import io.flotilla.spring.TestClock;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
-import org.springframework.boot.SpringApplication;
-import org.springframework.context.ApplicationContextInitializer;
-import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.boot.test.web.server.LocalServerPort;
 
 /** The HTTP API, on shards in memory. The demo calls it on real servers. */
 @Tag("long")
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@FlotillaTest(
+        webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT,
+        properties = {"spring.main.lazy-initialization=true", "spring.main.banner-mode=off"})
 class RoutesTest {
-    private final InMemoryShards memory = InMemoryShards.of(new Orders());
     private final HttpClient http = HttpClient.newHttpClient();
-    private final ConfigurableApplicationContext context;
+    private final TestClock clock;
+    private final int port;
 
-    RoutesTest() {
-        ApplicationContextInitializer<GenericApplicationContext> inMemory =
-                beans -> beans.registerBean(Shards.class, memory::shards);
-        SpringApplication application = new SpringApplication(OrdersApplication.class);
-        application.addInitializers(inMemory);
-        context = application.run(
-                "--server.port=0", "--spring.main.lazy-initialization=true", "--spring.main.banner-mode=off");
-    }
-
-    @AfterAll
-    void stop() {
-        context.close();
+    RoutesTest(@Autowired TestClock clock, @LocalServerPort int port) {
+        this.clock = clock;
+        this.port = port;
     }
 
     @Test
     void repeatedRequestGetsItsFirstAnswer() throws Exception {
         String first = post("/orders/once", "k1", order("ada", 2));
-        memory.advance(Duration.ofSeconds(1));
+        clock.advance(Duration.ofSeconds(1));
 
         assertThat(first).startsWith("200").contains("\"placed\":\"2020-01-01T");
         assertThat(post("/orders/once", "k1", order("ada", 2))).isEqualTo(first);
@@ -66,7 +56,7 @@ class RoutesTest {
     void newestOrdersComeFirstInPages() throws Exception {
         for (String id : new String[] {"n1", "n2", "n3"}) {
             post("/orders/" + id, "k", order("bob", 1));
-            memory.advance(Duration.ofSeconds(1));
+            clock.advance(Duration.ofSeconds(1));
         }
         String first = get("/customers/bob/orders?limit=2");
         String cursor = first.replaceFirst(".*\"next\":\"([^\"]+)\".*", "$1");
@@ -125,8 +115,7 @@ class RoutesTest {
     }
 
     private HttpRequest.Builder request(String path) {
-        return HttpRequest.newBuilder(
-                URI.create("http://127.0.0.1:" + context.getEnvironment().getProperty("local.server.port") + path));
+        return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path));
     }
 
     /** Returns the status and the body. */

@@ -46,7 +46,7 @@ public final class CommandList implements CommandBatch {
             throw new IllegalStateException("this JVM was started without the flag that Agrona 2 needs:"
                     + " --add-opens java.base/jdk.internal.misc="
                     + (agrona.isNamed() ? agrona.getName() : "ALL-UNNAMED")
- + ". Add it, or depend on org.agrona:agrona:1.23.1, which needs no flag");
+                    + ". Add it, or depend on org.agrona:agrona:1.23.1, which needs no flag");
         }
     }
 

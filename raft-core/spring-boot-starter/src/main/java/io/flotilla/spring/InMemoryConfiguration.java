@@ -1,0 +1,43 @@
+package io.flotilla.spring;
+
+import io.flotilla.shards.EventSink;
+import io.flotilla.shards.InMemoryShards;
+import io.flotilla.shards.PartitionMachine;
+import io.flotilla.shards.Shards;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.core.env.Environment;
+import org.springframework.core.io.ResourceLoader;
+
+/**
+ * The beans of a {@link FlotillaTest}. Its {@code Shards} bean turns the auto-configuration off. It keeps the health
+ * indicators, because Actuator refuses a health group that names a missing one.
+ */
+@Configuration(proxyBeanMethods = false)
+@Import({Boot3Health.class, Boot4Health.class})
+final class InMemoryConfiguration {
+    @Bean
+    InMemoryShards flotillaInMemoryShards(PartitionMachine machine, Environment environment, ResourceLoader resources) {
+        InMemoryShards memory = InMemoryShards.of(machine);
+        memory.setApplicationVersion(
+                FlotillaProperties.ofTest(environment, resources).applicationVersion());
+        return memory;
+    }
+
+    @Bean
+    Shards flotillaShards(InMemoryShards memory) {
+        return memory.shards();
+    }
+
+    @Bean
+    TestClock flotillaTestClock(InMemoryShards memory, ObjectProvider<EventSink> sink) {
+        return new TestClock(memory, sink.getIfAvailable());
+    }
+
+    @Bean
+    Probes flotillaProbes() {
+        return Probes.alwaysUp();
+    }
+}

@@ -1,0 +1,49 @@
+package io.flotilla.spring;
+
+import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
+import org.springframework.boot.autoconfigure.condition.SpringBootCondition;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.annotation.ConditionContext;
+import org.springframework.core.type.AnnotatedTypeMetadata;
+
+/** The conditions that turn parts of the starter on and off. {@code ConditionalOnProperty} would accept a typo. */
+final class Switches {
+    static final String STARTER = "enabled";
+    static final String PROBLEM_DETAILS = "problem-details.enabled";
+
+    private Switches() {}
+
+    static final class OnStarter extends SpringBootCondition {
+        @Override
+        public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
+            return outcome(context, STARTER, true);
+        }
+    }
+
+    static final class OnProblemDetails extends SpringBootCondition {
+        @Override
+        public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
+            return outcome(context, PROBLEM_DETAILS, false);
+        }
+    }
+
+    /** Actuator's own condition is in another package in each version of Spring Boot. */
+    static final class OnHealth extends SpringBootCondition {
+        @Override
+        public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
+            Binder binder = Binder.get(context.getEnvironment());
+            boolean isOn = binder.bind("management.health.flotilla.enabled", Boolean.class)
+                    .orElseGet(() -> binder.bind("management.health.defaults.enabled", Boolean.class)
+                            .orElseGet(() -> true));
+            return new ConditionOutcome(isOn, "management.health.flotilla.enabled is " + isOn);
+        }
+    }
+
+    private static ConditionOutcome outcome(ConditionContext context, String name, boolean byDefault) {
+        boolean isOn = new PropertyReader(context.getEnvironment())
+                .find(name)
+                .map(Property::flag)
+                .orElse(byDefault);
+        return new ConditionOutcome(isOn, PropertyReader.PREFIX + name + " is " + isOn);
+    }
+}
