@@ -10,6 +10,7 @@ import io.flotilla.shards.TypedPartitionMachine;
 import io.flotilla.shards.TypedShards;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.context.annotation.Bean;
@@ -18,7 +19,7 @@ import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 
-/** A sum behind HTTP. It is a server, or a client with the profile "client". */
+/** A sum behind HTTP, which expires after an idle day. It is a server, or a client with the profile "client". */
 @SpringBootApplication
 @RestController
 public class SpringService {
@@ -39,7 +40,13 @@ public class SpringService {
         protected Sum apply(Add add, Partition partition) {
             Sum sum = query(add, partition);
             partition.put(ROW, SUM.encode(sum));
+            partition.setTimer("idle", Duration.ofDays(1));
             return sum;
+        }
+
+        @Override
+        public void onTimer(String name, Partition partition) {
+            partition.delete(ROW);
         }
 
         @Override
@@ -63,6 +70,12 @@ public class SpringService {
     @Profile("!client")
     static Sums machine() {
         return new Sums();
+    }
+
+    /** Always fails, because a routing key cannot be empty. */
+    @PostMapping("/invalid")
+    CompletableFuture<Sum> invalid() {
+        return sums.propose("", new Add(1), Duration.ofSeconds(20));
     }
 
     /** Returns the codec's own bytes. The pause lets a check stop the process during a request. */

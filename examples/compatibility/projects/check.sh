@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds and runs three Maven projects against the installed artifacts, so run "mvn install" first.
 # Each must work, or fail at the start with the lines that its POM needs. It must then work with those lines.
-# It also builds the tutorial's project, and runs spring.sh for each version of Spring Boot.
+# It also builds the tutorial's project, and runs spring.sh for each version of Spring Boot, also on the JDK in JAVA25_HOME.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 version=$(sed -n 's|^  <version>\(.*\)</version>|\1|p' "$here/../../../pom.xml")
@@ -69,15 +69,20 @@ for class in Counters Count; do
   sed '/^package /d' "$here/../../counters/src/main/java/io/flotilla/example/counters/$class.java" >"src/main/java/$class.java"
 done
 mvn -B -q compile dependency:copy-dependencies >output 2>&1 || fail "the tutorial's project does not build"
+compgen -G 'target/dependency/agrona-1.*' >/dev/null || fail "the tutorial's project has an Agrona that needs a JVM flag"
 
 passed=4
 tools=(maven)
 if command -v gradle >/dev/null; then tools+=(gradle); else echo "== skipped: the Gradle projects, because Gradle is not installed"; fi
+jdks=("${JAVA_HOME:-}")
+if [ -n "${JAVA25_HOME:-}" ]; then jdks+=("$JAVA25_HOME"); else echo "== skipped: JDK 25, because JAVA25_HOME is not set"; fi
 for tool in "${tools[@]}"; do
   for boot in $(sed -n 's|.*<spring-boot[0-9]*\.version>\(.*\)<.*|\1|p' "$here/../../../pom.xml"); do
-    echo "== Spring Boot $boot with $tool"
-    "$here/spring.sh" "$tool" "$boot"
-    passed=$((passed + 1))
+    for jdk in "${jdks[@]}"; do
+      echo "== Spring Boot $boot with $tool, on ${jdk:-the default JDK}"
+      env ${jdk:+"JAVA_HOME=$jdk"} "$here/spring.sh" "$tool" "$boot"
+      passed=$((passed + 1))
+    done
   done
 done
 
