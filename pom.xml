@@ -34,9 +34,10 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
-    <agrona.version>2.6.0</agrona.version>
-    <!-- The library also runs on this one, which needs no JVM flag. The starter, the tutorials and their tests use it. -->
+    <!-- The library runs on both. The starter, the tutorials and their tests choose the first, which needs no JVM flag. -->
     <agrona1.version>1.23.1</agrona1.version>
+    <agrona2.version>2.6.0</agrona2.version>
+    <agrona.version>${agrona2.version}</agrona.version>
     <slf4j.version>2.0.20</slf4j.version>
     <netty.version>4.2.21.Final</netty.version>
     <bouncycastle.version>1.87</bouncycastle.version>

@@ -36,6 +36,9 @@ class ReleasedServerTest {
     private static final String RELEASE = "6927f259";
     private static final String CLASS_PATH = System.getProperty("java.class.path");
 
+    /** That release needs Agrona 2, which the build copies here. */
+    private static final String WITH_AGRONA_2 = "target/agrona2.jar" + File.pathSeparator + CLASS_PATH;
+
     @TempDir
     private static Path released;
 
@@ -56,7 +59,7 @@ class ReleasedServerTest {
                 StandardJavaFileManager files = compiler.getStandardFileManager(null, null, null)) {
             var sources = files.getJavaFileObjectsFromPaths(
                     paths.filter(path -> path.toString().endsWith(".java")).toList());
-            List<String> options = List.of("-proc:none", "-nowarn", "-cp", CLASS_PATH, "-d", released.toString());
+            List<String> options = List.of("-proc:none", "-nowarn", "-cp", WITH_AGRONA_2, "-d", released.toString());
             assertThat(compiler.getTask(null, files, null, options, null, sources)
                             .call())
                     .isTrue();
@@ -69,8 +72,9 @@ class ReleasedServerTest {
         if (tls) {
             Security.createCertificates(directory);
         }
-        List<String> command = ChildJvm.command(Server.class, "-Xmx256m");
-        command.set(command.indexOf(CLASS_PATH), released + File.pathSeparator + CLASS_PATH);
+        List<String> command =
+                ChildJvm.command(Server.class, "-Xmx256m", "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED");
+        command.set(command.indexOf(CLASS_PATH), released + File.pathSeparator + WITH_AGRONA_2);
         command.add(directory.toString());
         Process server = new ProcessBuilder(command)
                 .redirectErrorStream(true)
