@@ -31,7 +31,7 @@ final class PropertyValues {
             throw property.refused(remedy);
         }
         Duration time = property.convert(property.text().replaceFirst("^([0-9]+) ", "$1"), Duration.class, remedy);
-        if (time.isNegative() || time.getNano() % 1_000_000 != 0) {
+        if (time.isNegative() || time.toNanosPart() % 1_000_000 != 0) {
             throw property.refused("write a time of zero or more whole milliseconds");
         }
         return time.compareTo(MAX_IN_MILLIS) <= 0 ? time.toMillis() + "ms" : time.toSeconds() + "s";
