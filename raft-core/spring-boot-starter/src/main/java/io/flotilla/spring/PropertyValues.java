@@ -52,7 +52,13 @@ final class PropertyValues {
         if (property.text().startsWith(ResourceUtils.CLASSPATH_URL_PREFIX)) {
             throw property.refused("the server writes to this directory, so it must be a path or a file: URL");
         }
-        return path(property).toString();
+        Path path = path(property);
+        for (Path part = path; part != null; part = part.getParent()) {
+            if (Files.isRegularFile(part)) {
+                throw property.invalid(part.toAbsolutePath() + " is a file; name a directory");
+            }
+        }
+        return path.toString();
     }
 
     /** The transport reads only files, so a resource inside a jar is copied to one that only its owner can read. */

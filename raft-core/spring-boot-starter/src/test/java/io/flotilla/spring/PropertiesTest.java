@@ -182,6 +182,7 @@ class PropertiesTest {
             initial-members     | [a]            | write id=host:port
             insecure            | maybe          | true or false
             directory           | classpath:data | must be a path
+            state-directory     | pom.xml/state  | is a file; name a directory
             tls.ca              | missing.pem    | check the path
             tls.ca              | classpath:none | check its name
             tls.ca              | https://ca/pem | write a path
