@@ -31,6 +31,9 @@ final class Cursor implements AutoCloseable {
     private @Nullable StoredCursor stored;
     /** The changed row at which {@link #stored} ends early, if it does. It then serves only one move. */
     private byte @Nullable [] storedEnd;
+    /** How often RocksDB has reached its limit of keys to pass. */
+    private long failedLookAheads;
+
     /** Null if the position is that of {@link #stored}. */
     private byte @Nullable [] changedValue;
 
@@ -100,7 +103,7 @@ final class Cursor implements AutoCloseable {
     /** The first key of the snapshot in the range. It may be null if a changed row comes before it. */
     private byte @Nullable [] nextStored(boolean rowsAhead) throws RocksDBException {
         if (stored == null) {
-            long limit = maxSkipped == UNLIMITED && rowsAhead ? LOOK_AHEAD_KEYS : maxSkipped;
+            long limit = maxSkipped == UNLIMITED && rowsAhead ? lookAheadKeys() : maxSkipped;
             // A scan that exceeds the limit of this cursor continues with an unlimited one, which reports.
             stored = new StoredCursor(view, low, high, ascending, limit, maxSkipped == UNLIMITED);
         }
@@ -112,6 +115,7 @@ final class Cursor implements AutoCloseable {
             }
         }
         close();
+        failedLookAheads++;
         byte[] end = lookAhead();
         storedEnd = end;
         stored = new StoredCursor(
@@ -122,6 +126,15 @@ final class Cursor implements AutoCloseable {
                 UNLIMITED,
                 true);
         return stored.firstIn(low, high);
+    }
+
+    /**
+     * Doubles the limit whenever the failures have doubled. A long scan of changed rows thus passes a run once, instead
+     * of failing on it at each row. Such a run also consists of those rows themselves, once a write-back has stored
+     * them after the view's snapshot.
+     */
+    private long lookAheadKeys() {
+        return LOOK_AHEAD_KEYS * (Long.bitCount(failedLookAheads) == 1 ? failedLookAheads : 1);
     }
 
     /** The next changed row that exists, or a deleted one if many come first, so that a move passes few of them. */

@@ -83,6 +83,23 @@ class CostTest extends Replicas {
     }
 
     @Test
+    void scanOfChangedRowsPassesTheirWrittenCopiesAboutOnce() throws Exception {
+        int rows = 2_000;
+        Replica replica = open("a");
+        replica.fill(0, rows, 1);
+        PerfContext counts = counts();
+
+        int found = replica.read(store -> {
+            replica.adapter.sync(); // RocksDB now has the rows too, and hides them from this view
+            counts.reset();
+            return store.scan(key(0), null, rows + 1).size();
+        });
+
+        assertThat(found).isEqualTo(rows);
+        assertThat(counts.getNextOnMemtableCount()).isBetween((long) rows, 5L * rows);
+    }
+
+    @Test
     void getLoadsOnlyAPartOfTheFilterAndTheIndex() throws Exception {
         try (Replica replica = open("a")) {
             replica.fill(0, 60_000, 1); // the whole filter has 75 KB
