@@ -274,7 +274,7 @@ final class GroupIndex {
     static StagedLog staged(ReplicaLog log) {
         StagedLog staged = log.staged;
         if (staged == null) {
-            throw new IllegalStateException(log.key + " was touched and not staged");
+            throw new IllegalStateException(log.key() + " was touched and not staged");
         }
         return staged;
     }

@@ -232,7 +232,7 @@ final class Recovery {
     private void rebuildLog(ReplicaLog log) throws LogDbException {
         StateRecord summary = summaries.get(log);
         if (summary == null) {
-            throw corrupt("log of " + log.key, "a log summary", "only relocated blocks");
+            throw corrupt("log of " + log.key(), "a log summary", "only relocated blocks");
         }
         long sequence = log.summarySequence;
         log.summarySequence = 0;
@@ -244,7 +244,7 @@ final class Recovery {
             return;
         }
         if (summary.base < 0) {
-            throw corrupt("log of " + log.key, "a base index of at least 0", summary.base);
+            throw corrupt("log of " + log.key(), "a base index of at least 0", summary.base);
         }
         log.groupUid = summary.groupUid;
         log.commit = summary.commit;
@@ -263,7 +263,7 @@ final class Recovery {
             end = block.last + 1;
         }
         if (end != summary.last + 1) {
-            throw corrupt("log of " + log.key, "entries up to " + summary.last, "none at index " + end);
+            throw corrupt("log of " + log.key(), "entries up to " + summary.last, "none at index " + end);
         }
     }
 
@@ -293,7 +293,7 @@ final class Recovery {
         try {
             log.terms.append(from, block.last, block.term);
         } catch (IllegalArgumentException e) {
-            throw corrupt("log of " + log.key, "non-decreasing terms", String.valueOf(e.getMessage()));
+            throw corrupt("log of " + log.key(), "non-decreasing terms", String.valueOf(e.getMessage()));
         }
         log.add(block.first, block.sequence, block.offset, block.length);
         chunks.addLive(chunks.get(block.sequence), block.length + JournalLayout.ESTIMATED_RECORD_BYTES);

@@ -22,9 +22,6 @@ final class ReplicaLog {
     private static final int SEQUENCE = 1;
     private static final int PLACE = 2;
 
-    final ReplicaKey key;
-
-    /** Copies of the fields of {@link #key}, to avoid a dereference. */
     final long groupId;
 
     final long replicaId;
@@ -78,13 +75,16 @@ final class ReplicaLog {
     private long lastFirst;
 
     ReplicaLog(ReplicaKey key) {
-        this.key = key;
         groupId = key.groupId();
         replicaId = key.replicaId();
     }
 
+    ReplicaKey key() {
+        return new ReplicaKey(groupId, replicaId);
+    }
+
     RecoveredLog toRecoveredLog() {
-        return new RecoveredLog(key, groupUid, new HardState(term, vote, commit), terms.copy(), writeId);
+        return new RecoveredLog(key(), groupUid, new HardState(term, vote, commit), terms.copy(), writeId);
     }
 
     int blockCount() {

@@ -211,7 +211,7 @@ final class WritePlan {
     private void append(ReplicaLog log, StagedLog staged, EntryBlock block, int number, long compactTo) {
         boolean grows = staged.extendsLog(block);
         if (number > 0 && block.firstIndex() != staged.last + 1) {
-            throw new IllegalArgumentException(log.key + " " + block + " does not follow index " + staged.last);
+            throw new IllegalArgumentException(log.key() + " " + block + " does not follow index " + staged.last);
         }
         if (!grows || compactTo > log.terms.lastIndex()) {
             // Copy the terms as they are before this block, which has no record in the plan yet.
