@@ -2,7 +2,7 @@ package io.flotilla.request;
 
 import io.flotilla.config.Limits;
 import io.flotilla.model.MemoryBudget;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongFieldUpdater;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,9 +25,13 @@ public final class ProposalLimit implements MemoryLimit {
     /** The maximum number of portions to borrow in advance, so that a busy group rarely touches the host's budget. */
     private static final long MAX_SPARE_PORTIONS = 64;
 
+    /** Saves an object for each replica. */
+    private static final AtomicLongFieldUpdater<ProposalLimit> STATE =
+            AtomicLongFieldUpdater.newUpdater(ProposalLimit.class, "state");
+
     private final long limitBytes;
     private final MemoryBudget memory;
-    private final AtomicLong state = new AtomicLong();
+    private volatile long state;
     /**
      * The size of the largest request above the frame size that may be in flight; 0 for none. It counts against the
      * host's budget, but not against the group's limit or share, so that any admitted size fits and small requests pass
@@ -74,13 +78,13 @@ public final class ProposalLimit implements MemoryLimit {
         long exempt = large ? Math.max(exemptBytes, bytes) : exemptBytes;
         while (true) {
             // Adding first and undoing on failure would make concurrent callers fail too.
-            long before = state.get();
+            long before = state;
             long after = (before & BYTES_MASK) + bytes;
             if (after - exempt > limitBytes) {
                 return false;
             }
             if (after <= borrowedBytesOf(before)) {
-                if (state.compareAndSet(before, before + bytes)) {
+                if (STATE.compareAndSet(this, before, before + bytes)) {
                     if (large) {
                         exemptBytes = exempt;
                     }
@@ -96,7 +100,7 @@ public final class ProposalLimit implements MemoryLimit {
     public void release(long bytes) {
         resetSubmissionTime();
 
-        long left = state.addAndGet(-bytes);
+        long left = STATE.addAndGet(this, -bytes);
         if (exemptBytes > (left & BYTES_MASK)) {
             exemptBytes = (left & BYTES_MASK) > Limits.MAX_FRAME_BYTES ? left & BYTES_MASK : 0;
         }
@@ -204,12 +208,12 @@ public final class ProposalLimit implements MemoryLimit {
 
     /** The bytes held by unreleased permits. */
     public long bytes() {
-        return state.get() & BYTES_MASK;
+        return state & BYTES_MASK;
     }
 
     /** The bytes borrowed from the host's budget. */
     long borrowedBytes() {
-        return borrowedBytesOf(state.get());
+        return borrowedBytesOf(state);
     }
 
     /**
@@ -217,7 +221,7 @@ public final class ProposalLimit implements MemoryLimit {
      * caller must retry its reservation.
      */
     private synchronized boolean borrow(long need, long exempt) {
-        long held = state.get() / ONE_PORTION;
+        long held = state / ONE_PORTION;
         long missing = portions(need) - held;
         long spare = Math.min(held / 2, MAX_SPARE_PORTIONS);
         return !retired
@@ -237,7 +241,7 @@ public final class ProposalLimit implements MemoryLimit {
                         || (held == 0 && tryReserveProbe(count * PORTION_BYTES)))
                 && memory.tryReserve(count * PORTION_BYTES);
         if (lent) {
-            state.addAndGet(count * ONE_PORTION);
+            STATE.addAndGet(this, count * ONE_PORTION);
         }
         onBorrowedChanged();
         return lent;
@@ -249,15 +253,15 @@ public final class ProposalLimit implements MemoryLimit {
     }
 
     private synchronized void returnSparePortions() {
-        long before = state.get();
+        long before = state;
         long kept = portionsToKeep(before);
         while (kept < before / ONE_PORTION) {
-            if (state.compareAndSet(before, (kept * ONE_PORTION) | (before & BYTES_MASK))) {
+            if (STATE.compareAndSet(this, before, (kept * ONE_PORTION) | (before & BYTES_MASK))) {
                 memory.release((before / ONE_PORTION - kept) * PORTION_BYTES);
                 onBorrowedChanged();
                 return;
             }
-            before = state.get();
+            before = state;
             kept = portionsToKeep(before);
         }
     }
