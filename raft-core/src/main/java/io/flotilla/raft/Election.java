@@ -147,6 +147,6 @@ final class Election {
     }
 
     private boolean isBoundByLease() {
-        return raft.leaseClock().forbidsVoting(raft.membership());
+        return LeaseClock.durationNs(raft.membership()) > 0 && raft.leaseClock().forbidsVoting(raft.membership());
     }
 }

@@ -23,22 +23,13 @@ import org.jspecify.annotations.Nullable;
 final class Leader extends Role {
     private static final byte[] NOTHING = {};
 
-    /**
-     * A ReadIndex round with this many callers queries all voters, because the lower latency is worth the extra
-     * messages.
-     */
-    private static final int MANY_READS = 8;
-
-    /** How long a ReadIndex round waits for the chosen voters before it queries all of them. */
-    private static final long READ_TIMEOUT_NS = 5_000_000L;
-
     private final RaftLog log;
     private final Replication replication;
-    private final ReadIndex reads;
-    private final ReadVoters readVoters;
     private final MembershipChange change;
-    private final LeaderLease lease;
     private final CommitHistory commits;
+
+    /** Null until it is needed, so that a group without reads neither stores nor loads it. */
+    private @Nullable LeaderReads reads;
     /** Whether {@link #flush} has work. */
     private boolean work = true;
     /** Whether a new index may have reached a quorum, so that the commit index must be recomputed. */
@@ -63,10 +54,7 @@ final class Leader extends Role {
         super(raft);
         log = raft.log();
         replication = new Replication(raft);
-        reads = new ReadIndex(raft);
-        readVoters = new ReadVoters(raft, replication);
         change = new MembershipChange(raft, replication);
-        lease = new LeaderLease(raft, replication);
         commits = new CommitHistory(raft.config().electionTimeoutNs() / 3, log.commit(), raft.nowNs());
         quorumDeadlineNs = raft.nowNs() + raft.config().electionTimeoutNs();
         changing = isChanging();
@@ -99,6 +87,7 @@ final class Leader extends Role {
 
     /** Whether a read can be served at the commit index without asking a quorum. */
     boolean useLease() {
+        LeaderLease lease = reads().lease;
         boolean valid = hasCommittedInTerm() && lease.tryUse();
         work |= lease.wantsRenewal();
         return valid;
@@ -118,12 +107,12 @@ final class Leader extends Role {
 
     /** Whether no membership change, transfer or read is in progress. */
     boolean hasNothingPending() {
-        return !changing && raft().transferTarget() == 0 && reads.pendingSequence() == 0;
+        return !changing && raft().transferTarget() == 0 && pendingReadRound() == 0;
     }
 
     @Override
     void reportGauges(GaugeSink gauges) {
-        gauges.add("reads_unplaced", reads.pendingCount());
+        gauges.add("reads_unplaced", reads == null ? 0 : reads.rounds.pendingCount());
         replication.reportGauges(gauges);
     }
 
@@ -184,12 +173,12 @@ final class Leader extends Role {
         if (input instanceof LocalInput.Propose propose) {
             propose(propose.block());
         } else if (input instanceof LocalInput.HeartbeatDue) {
-            replication.sendHeartbeats(reads.pendingSequence(), !hasNothingPending());
+            replication.sendHeartbeats(pendingReadRound(), !hasNothingPending());
         } else if (input instanceof LocalInput.CommitDue) {
-            if (canAskOthers() && raft().nowNs() - reads.waitingSinceNs() >= READ_TIMEOUT_NS) {
-                readVoters.askOthers(reads.sequence());
+            if (reads != null) {
+                reads.askOthersIfLate();
             }
-            replication.sendCommitIndex(reads.pendingSequence());
+            replication.sendCommitIndex(pendingReadRound());
         } else if (input instanceof LocalInput.RangeRead read) {
             replication.appends().onRangeRead(read);
         } else if (input instanceof LocalInput.CreditAvailable credit) {
@@ -201,13 +190,13 @@ final class Leader extends Role {
             Progress progress = replication.progress(overdue.replicaId());
             if (progress != null) {
                 replication.appends().checkForLoss(progress);
-                readVoters.onUnreachable(progress.id());
+                reads().voters.onUnreachable(progress.id());
             }
         } else if (input instanceof LocalInput.Unreachable unreachable) {
             Progress progress = replication.progress(unreachable.replicaId());
             if (progress != null) {
                 progress.onUnreachable();
-                readVoters.onUnreachable(progress.id());
+                reads().voters.onUnreachable(progress.id());
             }
         } else if (input instanceof LocalInput.MatchDue) {
             broadcastMinMatchIndex();
@@ -237,7 +226,7 @@ final class Leader extends Role {
     @Override
     void onRead(long readId, int callers) {
         work = true;
-        reads.add(raft().selfId(), readId, callers);
+        reads().rounds.add(raft().selfId(), readId, callers);
     }
 
     @Override
@@ -248,7 +237,7 @@ final class Leader extends Role {
             // The sender was in this term after the read arrived, so its request is itself the quorum confirmation.
             raft().answerRead(message.from(), message.requestId(), log.commit());
         } else {
-            reads.add(message.from(), message.requestId(), 1);
+            reads().rounds.add(message.from(), message.requestId(), 1);
         }
     }
 
@@ -304,9 +293,9 @@ final class Leader extends Role {
             return;
         }
         progress.resume();
-        progress.onHeartbeatAnswered(log.lastIndex(), reads.pendingSequence() != 0, raft().nowNs());
+        progress.onHeartbeatAnswered(log.lastIndex(), pendingReadRound() != 0, raft().nowNs());
         noteCaughtUp(progress);
-        if (message.readSequence() <= reads.sequence()) {
+        if (message.readSequence() <= (reads == null ? 0 : reads.rounds.sequence())) {
             progress.readAnswered(message.readSequence());
         }
         work = true;
@@ -326,8 +315,9 @@ final class Leader extends Role {
     @Override
     void onMembership() {
         replication.onMembership();
-        readVoters.onMembership();
-        lease.revoke();
+        if (reads != null) {
+            reads.onMembership();
+        }
         onLiveness(raft().nowNs());
         changing = isChanging();
         removalNoticePending = !raft().membership().isJoint();
@@ -364,20 +354,8 @@ final class Leader extends Role {
         if (removalNoticePending && log.memberships().currentIndex() <= log.commit()) {
             notifyRemovedMembers();
         }
-        if ((reads.hasGathered() || lease.wantsRenewal()) && hasCommittedInTerm()) {
-            boolean hasMany = reads.gatheredCallers() >= MANY_READS;
-            long sequence = reads.beginRound(log.commit());
-            raft().observer().onReadRound(sequence);
-            readVoters.beginRound(sequence, hasMany || lease.wantsRenewal());
-            if (lease.wantsRenewal()) {
-                lease.onRenewalSent(sequence);
-            }
-        }
-        lease.extendIfConfirmed();
-        if (reads.pendingSequence() != 0 || readVoters.isComparing()) {
-            long confirmed = replication.confirmedReadRound(reads.sequence());
-            readVoters.onConfirmed(confirmed);
-            reads.confirm(confirmed);
+        if (reads != null) {
+            reads.flush(hasCommittedInTerm());
         }
         replication.send();
         sendTimeoutNowIfReady();
@@ -390,12 +368,26 @@ final class Leader extends Role {
 
     /** Whether a ReadIndex round is pending and some voters have not been queried. */
     boolean canAskOthers() {
-        return reads.pendingSequence() != 0 && readVoters.canAskOthers(reads.sequence());
+        return reads != null && reads.canAskOthers();
+    }
+
+    /** The newest ReadIndex round that waits for a quorum; 0 for none. */
+    private long pendingReadRound() {
+        return reads == null ? 0 : reads.rounds.pendingSequence();
+    }
+
+    private LeaderReads reads() {
+        if (reads == null) {
+            reads = new LeaderReads(raft(), replication);
+        }
+        return reads;
     }
 
     @Override
     void leave() {
-        reads.drop();
+        if (reads != null) {
+            reads.rounds.drop();
+        }
     }
 
     @Override
@@ -500,7 +492,7 @@ final class Leader extends Role {
                 raft().beginTransfer(target.id());
             }
             raft().timeoutNowTerm = raft().term();
-            lease.disable();
+            reads().lease.disable();
             raft().outbox()
                     .send(new TimeoutNow(
                             raft().groupId(), raft().groupUid(), raft().selfId(), target.id(), raft().term()));

@@ -59,7 +59,9 @@ final class Raft {
     private final Durability durability;
     private final RaftLog log;
     private final ElectionTimer timer;
-    private final LeaseClock leaseClock = new LeaseClock();
+
+    /** Null until it is needed. A clock that has observed no time has no state. */
+    private @Nullable LeaseClock leaseClock;
 
     /** The current membership, indexed for quorum calculations. */
     private IndexedMembership replicas;
@@ -318,7 +320,9 @@ final class Raft {
         withheld = null;
         isLastLeader = false;
         timer.restart(nowNs);
-        leaseClock.onLeaderHeard();
+        if (leaseClock != null) {
+            leaseClock.onLeaderHeard();
+        }
     }
 
     long leaderHeardNs() {
@@ -430,6 +434,9 @@ final class Raft {
     }
 
     LeaseClock leaseClock() {
+        if (leaseClock == null) {
+            leaseClock = new LeaseClock();
+        }
         return leaseClock;
     }
 

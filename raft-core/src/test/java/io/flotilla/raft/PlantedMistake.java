@@ -27,7 +27,8 @@ enum PlantedMistake {
             "leaderCompleteness",
             new Edit("Outbox", "if (message instanceof ReplicateAck || message instanceof", "if (message instanceof")),
     EARLY_READ(
-            "linearizableReads", new Edit("Leader", "reads.confirm(confirmed);", "reads.confirm(reads.sequence());")),
+            "linearizableReads",
+            new Edit("LeaderReads", "rounds.confirm(confirmed);", "rounds.confirm(rounds.sequence());")),
     NO_CHECK_OF_THE_PREVIOUS_TERM(
             "logMatching",
             new Edit(
