@@ -17,6 +17,7 @@ final class GroupsChart {
     private static final int WIDTH = 610;
     private static final int BOTTOM = 290;
     private static final int HEIGHT = 230;
+    private static final int LABEL_HEIGHT = 15;
 
     private record Series(List<String> systems, String title, String colour) {
         /** The median of the fastest of the systems. */
@@ -55,10 +56,11 @@ final class GroupsChart {
         for (int groups : byGroups.keySet()) {
             body.append(text(x(column++, byGroups.size()), BOTTOM + 20, "black", Metric.OPS.format(groups)));
         }
+        List<RowResults> columns = List.copyOf(byGroups.values());
         for (int i = 0; i < SERIES.size(); i++) {
             Series series = SERIES.get(i);
             body.append(text(600, 22 + 18 * i, series.colour, series.title));
-            appendLine(body, series, List.copyOf(byGroups.values()), highest);
+            appendLine(body, series, columns, highest);
         }
         return """
                 <svg xmlns='http://www.w3.org/2000/svg' width='700' height='340' font-family='sans-serif' font-size='13'>
@@ -77,19 +79,34 @@ final class GroupsChart {
             OptionalDouble ops = series.ops(columns.get(column));
             if (ops.isPresent()) {
                 long x = x(column, columns.size());
-                long y = BOTTOM - Math.round(HEIGHT * ops.getAsDouble() / highest);
-                boolean ours = series.systems.contains(RowResults.DEFAULT);
+                long y = y(ops.getAsDouble(), highest);
                 points.add(x + "," + y);
                 body.append("<circle cx='%s' cy='%s' r='3' fill='%s'/>".formatted(x, y, series.colour))
                         .append(text(
-                                ours ? x - 12 : x + 16,
-                                y - (ours ? 18 : 6),
+                                column == 0 ? x - 18 : x + 14,
+                                labelY(ops.getAsDouble(), columns.get(column), highest),
                                 series.colour,
                                 Metric.OPS.format(ops.getAsDouble())));
             }
         }
         body.append(
                 "<polyline points='%s' fill='none' stroke='%s' stroke-width='2'/>\n".formatted(points, series.colour));
+    }
+
+    /** A label is above its point, and above the labels of the lower points. */
+    private static long labelY(double ops, RowResults column, double highest) {
+        long y = y(ops, highest) - LABEL_HEIGHT;
+        for (Series series : SERIES) {
+            double other = series.ops(column).orElse(ops);
+            if (other < ops) {
+                y = Math.min(y, labelY(other, column, highest) - LABEL_HEIGHT);
+            }
+        }
+        return y;
+    }
+
+    private static long y(double ops, double highest) {
+        return BOTTOM - Math.round(HEIGHT * ops / highest);
     }
 
     private static long x(int column, int columns) {
