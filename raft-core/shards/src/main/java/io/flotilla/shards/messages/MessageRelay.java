@@ -42,6 +42,9 @@ public final class MessageRelay {
     /** The turns outlast a backlog by this long, because a new schedule must read all pending messages. */
     private static final long KEEP_TURNS_MS = 5_000;
 
+    /** A key's turn waits for the read and the settlement of a page for each group, so those pages are shorter. */
+    private static final int PAGE_MESSAGES_BESIDE_TURNS = Outbox.MAX_PAGE_MESSAGES / 2;
+
     private static final long MIN_PAUSE_MS = 20;
     private static final long MAX_PAUSE_MS = 1_000;
     private static final long STALLED_MS = 10_000;
@@ -191,12 +194,14 @@ public final class MessageRelay {
             schedule = turns;
         }
         Map<Long, Receiver> noted = receivers.noted();
+        int most = schedule == null ? Outbox.MAX_PAGE_MESSAGES : PAGE_MESSAGES_BESIDE_TURNS;
         Outbox.Query query = new Outbox.Query(
                 receivers.routes(),
                 noted,
                 to -> occupied.contains(to) || !receivers.hasCapacity(to)
                         ? null
-                        : cursors.getOrDefault(to, Outbox.Cursor.START).withLimit(receivers.pageLimit(to)),
+                        : cursors.getOrDefault(to, Outbox.Cursor.START)
+                                .withLimit(Math.min(most, receivers.pageLimit(to))),
                 claimed,
                 schedule,
                 context.checker);
