@@ -102,9 +102,9 @@ public final class ProposalLimit implements MemoryLimit {
      */
     public synchronized void overdraw(long bytes) {
         while (true) {
-            long before = state.get();
+            long before = state;
             long missing = retired ? 0 : Math.max(0, portions((before & BYTES_MASK) + bytes) - before / ONE_PORTION);
-            if (state.compareAndSet(before, before + bytes + missing * ONE_PORTION)) {
+            if (STATE.compareAndSet(this, before, before + bytes + missing * ONE_PORTION)) {
                 memory.overdraw(missing * PORTION_BYTES);
                 onBorrowedChanged();
                 return;
