@@ -17,6 +17,7 @@
 # must arrive in order, searches must find each key, and request ids must hold. --operations=A,B selects among
 # add_and_remove, replace_dead, wipe, rolling_restart, resize, lose_majority and backup_and_restore. It takes neither --coordination nor
 # the three options that slow things down.
+# chaos.sh --workload=entities: the same, but the shards have entities that draw random numbers and throw at random.
 # The last line is JSON: "good" is the verdict. On failure, "wrong" gives the reason and "kept" the directory with the
 # nodes' data, their logs and the history.
 # chaos.sh build: builds without running. chaos.sh check-history FILE: same as examples/check-history.

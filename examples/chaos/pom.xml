@@ -13,6 +13,7 @@
     <!-- The servers and the tool of the workload "service". -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-documents</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-cli</artifactId></dependency>
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-json</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-infrastructure</artifactId><version>${project.version}</version></dependency>
     <!-- The history format and the linearizability checker, from the test kit. -->

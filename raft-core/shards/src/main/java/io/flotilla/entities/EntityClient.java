@@ -198,6 +198,7 @@ public final class EntityClient<E extends Entity<?>> {
         }
     }
 
+    @SuppressWarnings("TypeParameterUnusedInFormals") // the query names that type
     private <R extends @Nullable Object> R readAnswer(Class<?> query, byte @Nullable [] json) {
         try {
             return decodeAnswer(query, json);

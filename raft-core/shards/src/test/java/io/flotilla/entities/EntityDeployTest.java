@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Two builds on the same rows. */
+@SuppressWarnings("SameNameButDifferent") // each build has its own version of the same record
 class EntityDeployTest {
     record Touch() implements Command<String> {}
 

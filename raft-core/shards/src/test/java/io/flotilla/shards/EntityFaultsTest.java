@@ -39,7 +39,7 @@ class EntityFaultsTest extends ShardFaults {
     private static final String BUG = "bug";
 
     @Kind("job")
-    private final class Job extends Entity<Job.State> {
+    final class Job extends Entity<Job.State> {
         record State(int count, String padding) {}
 
         record Count(int paddingBytes) implements Command<Integer> {}

@@ -29,7 +29,10 @@ final class ChaosOptions {
     @Option(names = "--replicas", paramLabel = "3", description = "Nodes per group; adds moves. Default: every node.")
     private @Nullable Integer replicas;
 
-    @Option(names = "--workload", paramLabel = "NAME", description = "faults, coordination, operator or service.")
+    @Option(
+            names = "--workload",
+            paramLabel = "NAME",
+            description = "faults, coordination, operator, service or entities.")
     private String workload = "faults";
 
     @Option(names = "--coordination", description = "Adds transactions, TTLs, locks and watchers to the load on kv.")
@@ -68,7 +71,7 @@ final class ChaosOptions {
         require(replicas == null || replicas == 3, "--replicas must be 3, not " + replicas);
         require(
                 operator() || service() || onlyKillsAndPartitions() || workload.equals("faults"),
-                "--workload must be faults, coordination, operator or service, not \"" + workload + "\"");
+                "--workload must be faults, coordination, operator, service or entities, not \"" + workload + "\"");
         require(!operator() || nodes() == 5, "--workload=operator needs 5 nodes, not 3; omit --nodes");
         require(operator() || service() || operations == null, "--operations needs --workload=operator or service");
         require(
@@ -88,7 +91,12 @@ final class ChaosOptions {
 
     /** Whether document servers run in place of key-value nodes. */
     boolean service() {
-        return workload.equals("service");
+        return workload.equals("service") || entities();
+    }
+
+    /** The workload "service", with entities in the shards. */
+    boolean entities() {
+        return workload.equals("entities");
     }
 
     /** Whether transactions, TTLs, locks and watchers join the load. */

@@ -23,7 +23,7 @@ final class ServiceScenario implements Scenario {
     ServiceScenario(ChaosOptions options, Path directory, Console console) throws IOException {
         this.options = options;
         this.console = console;
-        this.cluster = new ServiceCluster("documents", directory, options.nodes());
+        this.cluster = new ServiceCluster("documents", directory, options.nodes(), options.entities());
         this.reminders = new ReminderLoad(cluster);
     }
 

@@ -245,7 +245,8 @@ public final class Outbox {
                     : null;
             if (value == null) {
                 continue;
-            } else if (each.released()) {
+            }
+            if (each.released()) {
                 scope.hidden.remove(each.row(), value);
             } else if (each.refusal().isEmpty()) {
                 scope.hidden.replace(

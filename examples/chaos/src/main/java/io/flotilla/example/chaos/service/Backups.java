@@ -62,7 +62,7 @@ public final class Backups {
         target.launch();
         DocumentStore restored = target.store();
         long keys = check.verify(key -> restored.getWithRetries(key, System.nanoTime() + TIMEOUT_NS));
-        ReminderLoad.verify(restored.shards(), acknowledged);
+        reminders.verify(restored.keys(), acknowledged);
         Tool.repeat(() -> target.tool().run("check", Tool.TIMEOUT));
         restores.add(new TreeMap<>(Map.of("servers", (long) target.members().size(), "keys", keys)));
         target.close(false);

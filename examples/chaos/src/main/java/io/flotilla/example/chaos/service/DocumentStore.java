@@ -21,24 +21,21 @@ final class DocumentStore {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    private static final byte[] NOTHING = {};
-
     private final DocumentsClient documents;
-    private final Shards shards;
+    private final ShardedKeys keys;
 
-    DocumentStore(ClusterClient client) {
+    DocumentStore(ClusterClient client, boolean hasEntities) {
         this.documents = new DocumentsClient(client, TIMEOUT);
-        this.shards = Shards.of(client);
+        this.keys = new ShardedKeys(Shards.of(client), hasEntities);
     }
 
-    Shards shards() {
-        return shards;
+    ShardedKeys keys() {
+        return keys;
     }
 
     void put(String name, String document) {
         if (isSharded(name)) {
-            shards.propose(name.getBytes(UTF_8), document.getBytes(UTF_8), TIMEOUT)
-                    .join();
+            keys.put(name, document).join();
         } else {
             documents.put(name, document).join();
         }
@@ -47,7 +44,7 @@ final class DocumentStore {
     void delete(String name) {
         byte[] key = name.getBytes(UTF_8);
         if (isSharded(name)) {
-            shards.propose(key, NOTHING, TIMEOUT).join();
+            keys.put(name, null).join();
         } else {
             documents
                     .caller()
@@ -63,8 +60,7 @@ final class DocumentStore {
         if (!isSharded(name)) {
             return documents.get(name).join().orElse(null);
         }
-        byte[] found = shards.read(name.getBytes(UTF_8), NOTHING, TIMEOUT).join();
-        return found == null ? null : new String(found, UTF_8);
+        return keys.get(name).join();
     }
 
     boolean serves(String name) {

@@ -42,7 +42,7 @@ record Operator(ServiceCluster cluster) {
         Lock pause = cluster.calls().writeLock();
         pause.lock();
         try {
-            ReminderLoad.awaitMessages(cluster.store().shards());
+            ReminderLoad.awaitMessages(cluster.store().keys().shards());
             Tool.repeat(() -> cluster.tool().run("check", Tool.TIMEOUT), Tool.PROBLEM);
             for (ServerProcess server : lost) {
                 server.loseDisk();

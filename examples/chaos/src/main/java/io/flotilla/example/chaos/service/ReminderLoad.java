@@ -1,24 +1,22 @@
 package io.flotilla.example.chaos.service;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.flotilla.example.infrastructure.Feed;
 import io.flotilla.example.infrastructure.Hosts;
-import io.flotilla.shards.MatchPage;
 import io.flotilla.shards.ShardStatus;
 import io.flotilla.shards.Shards;
-import io.flotilla.statemachine.Result;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
 /** Sets {@link Reminders} under request ids, and checks their timers, events, terms and ids afterwards. Thread safe. */
@@ -27,10 +25,12 @@ public final class ReminderLoad implements AutoCloseable {
     private static final int AT_ONCE = 200;
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final Duration ATTEMPT = Duration.ofSeconds(3);
-    private static final byte[] NOTHING = {};
 
     private final ServiceCluster cluster;
     private final Map<String, Long> acknowledged = new ConcurrentHashMap<>();
+    /** By key: the first answer. */
+    private final Map<String, String> answers = new ConcurrentHashMap<>();
+
     private final Thread thread = new Thread(this::run, "reminders");
     private volatile boolean closed;
 
@@ -51,7 +51,7 @@ public final class ReminderLoad implements AutoCloseable {
         if (check.startNs().size() < MIN_REMINDERS) {
             throw new IOException("only " + check.startNs().size() + " reminders were acknowledged");
         }
-        verify(cluster.store().shards(), check);
+        verify(cluster.store().keys(), check);
         check.checkEvents(Feed.beside(cluster.members().get(0).settingsFile()).read());
         return check.startNs().size();
     }
@@ -70,28 +70,40 @@ public final class ReminderLoad implements AutoCloseable {
      * Repeats every request, which its stored id must make harmless. A first search shows that none was lost, because
      * the repetition would hide that.
      */
-    static void verify(Shards shards, ReminderCheck check) throws IOException {
+    void verify(ShardedKeys shards, ReminderCheck check) throws IOException {
         List<String> keys = List.copyOf(check.startNs().keySet());
         try {
-            Hosts.retry(() -> requireNone(shards, each -> each.timers() + each.events() + each.messages()));
+            Hosts.retry(() -> requireNone(shards.shards(), each -> each.timers() + each.events() + each.messages()));
             Map<String, String> found = findAll(shards);
             check.checkStates(found);
             ReminderCheck.checkBank(
                     found.size(),
                     Reminders.ACCOUNTS.stream()
-                            .mapToLong(account -> Hosts.retry(
-                                    () -> Reminders.coinsOf(shards.read(account.getBytes(UTF_8), NOTHING, ATTEMPT)
-                                            .join())))
+                            .mapToLong(account ->
+                                    Hosts.retry(() -> shards.coins(account).join()))
                             .sum());
             for (int first = 0; first < keys.size(); first += AT_ONCE) {
                 List<String> some = keys.subList(first, Math.min(keys.size(), first + AT_ONCE));
-                Hosts.retry(() -> CompletableFuture.allOf(
-                                some.stream().map(key -> set(shards, key)).toArray(CompletableFuture<?>[]::new))
-                        .join());
+                requireFirstAnswers(some, shards::storedAnswer);
+                requireFirstAnswers(some, shards::setReminder);
             }
             check.checkStates(findAll(shards));
         } catch (CompletionException e) {
             throw new IOException("cannot check the reminders: " + e.getMessage(), e);
+        }
+    }
+
+    /** An entity's answer is random, so a second run of its command would show here. */
+    private void requireFirstAnswers(List<String> keys, Function<String, CompletableFuture<String>> call)
+            throws IOException {
+        List<String> found = Hosts.retry(() -> keys.stream().map(call).toList().stream()
+                .map(CompletableFuture::join)
+                .toList());
+        for (int i = 0; i < keys.size(); i++) {
+            if (!found.get(i).equals(answers.get(keys.get(i)))) {
+                throw new IOException(
+                        keys.get(i) + " has answered " + answers.get(keys.get(i)) + ", and now has " + found.get(i));
+            }
         }
     }
 
@@ -110,7 +122,7 @@ public final class ReminderLoad implements AutoCloseable {
         Lock unpaused = cluster.calls().readLock();
         unpaused.lock();
         try {
-            set(cluster.store().shards(), key).join();
+            answers.put(key, cluster.store().keys().setReminder(key).join());
             acknowledged.put(key, startNs);
             return true;
         } catch (CompletionException e) {
@@ -118,10 +130,6 @@ public final class ReminderLoad implements AutoCloseable {
         } finally {
             unpaused.unlock();
         }
-    }
-
-    private static CompletableFuture<Result> set(Shards shards, String key) {
-        return shards.propose(key.getBytes(UTF_8), "first", NOTHING, ATTEMPT);
     }
 
     /** Waits until no message is under way, because a quorum repair may lose or repeat one. */
@@ -140,19 +148,17 @@ public final class ReminderLoad implements AutoCloseable {
         return status;
     }
 
-    private static Map<String, String> findAll(Shards shards) {
+    private static Map<String, String> findAll(ShardedKeys shards) {
         Map<String, String> found = new HashMap<>();
         for (String term : Reminders.TERMS) {
             byte[] from = null;
             do {
                 byte[] cursor = from;
-                MatchPage<byte[]> page =
-                        Hosts.retry(() -> shards.find(term, NOTHING, cursor, Shards.MAX_PAGE_KEYS, ATTEMPT)
-                                .join());
-                page.matches()
-                        .forEach(match -> found.merge(
-                                match.keyText(), new String(match.answer(), UTF_8), (first, second) -> "two matches"));
-                from = page.next();
+                from = Hosts.retry(() -> Optional.ofNullable(shards.findReminders(
+                                term,
+                                cursor,
+                                (key, history) -> found.merge(key, history, (first, second) -> "two matches"))))
+                        .orElse(null);
             } while (from != null);
         }
         return found;

@@ -19,11 +19,11 @@ final class ServerProcess extends ChildProcess {
     /** The parent of its settings file, its log file and its data directory. */
     private final Path directory;
 
-    ServerProcess(String id, int port, int monitorPort, Path directory) {
+    ServerProcess(String id, int port, int monitorPort, Path directory, boolean hasEntities) {
         super(
                 id,
                 ChildJvm.of(MixedServer.class, "-Xmx256m")
-                        .with(directory.resolve(id + ".conf"))
+                        .with(directory.resolve(id + ".conf"), hasEntities)
                         .temporaryDirectory(directory.resolve(id + "-tmp"))
                         .logTo(directory.resolve(id + ".log")));
         this.port = port;

@@ -28,6 +28,7 @@ public final class ServiceCluster implements Cluster {
 
     private final String deployment;
     private final Path directory;
+    private final boolean hasEntities;
     private final Tool tool;
     private final ReadWriteLock calls = new ReentrantReadWriteLock(true);
     private final List<ServerProcess> initial;
@@ -49,13 +50,14 @@ public final class ServiceCluster implements Cluster {
     private boolean closed;
 
     /** Allocates the ports of the initial members. It starts no server. */
-    public ServiceCluster(String deployment, Path directory, int size) throws IOException {
+    public ServiceCluster(String deployment, Path directory, int size, boolean hasEntities) throws IOException {
+        this.hasEntities = hasEntities;
         this.deployment = deployment;
         this.directory = Files.createDirectories(directory);
         this.tool = new Tool(directory, this::toolEnvironment);
         List<Integer> ports = Ports.free(2 * size);
         for (int i = 0; i < size; i++) {
-            members.add(new ServerProcess("s" + ++created, ports.get(i), ports.get(size + i), directory));
+            members.add(new ServerProcess("s" + ++created, ports.get(i), ports.get(size + i), directory, hasEntities));
         }
         this.initial = members.all();
     }
@@ -157,7 +159,7 @@ public final class ServiceCluster implements Cluster {
     synchronized ServerProcess createServer() throws IOException {
         requireOpen();
         List<Integer> ports = Ports.free(2);
-        var server = new ServerProcess("s" + ++created, ports.get(0), ports.get(1), directory);
+        var server = new ServerProcess("s" + ++created, ports.get(0), ports.get(1), directory, hasEntities);
         members.add(server);
         configure(List.of(server));
         return server;
@@ -167,7 +169,7 @@ public final class ServiceCluster implements Cluster {
     synchronized ServiceCluster createOther(int size) throws IOException {
         requireOpen();
         String name = "restored-" + (others.size() + 1);
-        var other = new ServiceCluster(name, directory.resolve(name), size);
+        var other = new ServiceCluster(name, directory.resolve(name), size, hasEntities);
         others.add(other);
         other.configure(other.initial);
         return other;
@@ -182,7 +184,7 @@ public final class ServiceCluster implements Cluster {
         Tool.repeat(() -> tool.run("shards"), Tool.PROBLEM);
         var tls = NettyTransportConfig.mutualTls(pki("ca.pem"), pki(WRITER + ".pem"), pki(WRITER + ".key"));
         client = ClusterClient.connect(deployment, addresses(), NettyTransport.factory(tls));
-        store = new DocumentStore(client);
+        store = new DocumentStore(client, hasEntities);
     }
 
     /** Forgets a server that has been removed. */

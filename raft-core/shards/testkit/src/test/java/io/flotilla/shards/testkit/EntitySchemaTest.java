@@ -17,6 +17,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@SuppressWarnings("SameNameButDifferent") // each build has its own version of the same record
 class EntitySchemaTest {
     @Kind("customer")
     static final class First extends Entity<First.State> {
