@@ -130,9 +130,12 @@ public final class EntityBenchmark {
         CompletableFuture<?> changed = CompletableFuture.runAsync(
                 () -> shop.changeLeader(round + 1),
                 CompletableFuture.delayedExecutor(SECONDS * 500L, TimeUnit.MILLISECONDS));
-        Figure figure = perSecond(shop, shop::hotKey);
+        CpuTimes before = CpuTimes.of(shop.pids);
+        long startNs = System.nanoTime();
+        int calls = shop.load.closedLoop(shop::hotKey, Load.within(SECONDS));
+        Figure figure = new Figure(calls * 1e9 / (System.nanoTime() - startNs), cpuUs(shop, before, calls));
         changed.join();
-        return figure;
+        return figure; // a new leader keeps the request ids for 30 s, which is too long to wait for
     }
 
     /** Waits until the request ids have expired, so that these servers are idle during the others' turn. */

@@ -41,6 +41,8 @@ final class Shop implements AutoCloseable {
         this.hasEntities = hasEntities;
         List<String> flags =
                 new ArrayList<>(List.of("-XX:TieredStopAtLevel=4", "-D" + ShopServer.ENTITIES + "=" + hasEntities));
+        int groups = roundTripMs > 0 ? 1 : 4; // distant servers get only the hot key
+        flags.add("-D" + ShopServer.GROUPS + "=" + groups);
         ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
                 .filter(flag -> flag.startsWith("-X"))
                 .forEach(flags::add);
@@ -54,7 +56,7 @@ final class Shop implements AutoCloseable {
         }
         client = servers.connect();
         load = new Load(client);
-        load.shards.resize(4, Duration.ofMinutes(3)).join();
+        load.shards.resize(groups, Duration.ofMinutes(3)).join();
         typed = TypedShards.of(load.shards, Model.CODEC);
         orders = EntityClient.of(load.shards, Order.class).withTimeout(Load.TIMEOUT);
         stocks = EntityClient.of(load.shards, Stock.class).withTimeout(Load.TIMEOUT);

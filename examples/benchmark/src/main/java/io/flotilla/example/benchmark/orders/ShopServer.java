@@ -26,6 +26,9 @@ public final class ShopServer {
     /** The system property that chooses the entities. */
     static final String ENTITIES = "benchmark.entities";
 
+    /** The system property for the number of groups. */
+    static final String GROUPS = "benchmark.groups";
+
     /** Makes the server lead the group with this id (i64). */
     static final String LEAD = "benchmark.lead";
 
@@ -44,7 +47,7 @@ public final class ShopServer {
                     : ShardService.builder(stores, () -> new Orders(TIME_TO_PAY, Model.CODEC))
                             .sink(EventSink.forEach(event -> Model.STATE.decode(event.payload())));
             try (var server =
-                    ShardServer.builder(settings, service.groups(4).build()).start()) {
+                    ShardServer.builder(settings, service.groups(Integer.getInteger(GROUPS, 1)).build()).start()) {
                 NodeHost host = server.host();
                 host.calls()
                         .register(
