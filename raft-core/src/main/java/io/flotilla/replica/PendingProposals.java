@@ -153,10 +153,10 @@ final class PendingProposals {
 
     /** The earliest deadline that has not passed; {@code Long.MAX_VALUE} for none. */
     long nextDeadlineNs(long nowNs) {
-        long next = earliestDeadlineNs(waiting);
+        long next = earliestDeadlineNs(waiting, nowNs);
         if (unprepared != null) {
-            next = Math.min(
-                    next, Math.min(earliestDeadlineNs(unprepared.running), earliestDeadlineNs(unprepared.queued)));
+            next = Math.min(next, earliestDeadlineNs(unprepared.running, nowNs));
+            next = Math.min(next, earliestDeadlineNs(unprepared.queued, nowNs));
         }
         for (ProposalBatch batch : appended) {
             next = Math.min(next, batch.nextDeadlineNs(nowNs));
@@ -164,12 +164,18 @@ final class PendingProposals {
         return next;
     }
 
-    private static long earliestDeadlineNs(ArrayDeque<Proposal> queue) {
+    private static long earliestDeadlineNs(ArrayDeque<Proposal> queue, long nowNs) {
         long next = Long.MAX_VALUE;
         for (Proposal proposal : queue) {
-            next = Math.min(next, proposal.deadlineNs());
+            long callerNs = callerOf(proposal).deadlineNs();
+            long ownNs = callerNs - nowNs > 0 ? callerNs : proposal.deadlineNs();
+            next = ownNs - nowNs > 0 ? Math.min(next, ownNs) : next;
         }
         return next;
+    }
+
+    private static Proposal callerOf(Proposal queued) {
+        return queued instanceof PreparedProposal prepared ? prepared.original() : queued;
     }
 
     /** How long the oldest appended batch has waited; 0 if there is none. */
@@ -264,7 +270,8 @@ final class PendingProposals {
         long hopelessUntilNs = nowNs + SHEDDING_LATENCY_FACTOR * expectedNs;
         expire(waiting, nowNs, hopelessUntilNs, neverAppended);
         if (unprepared != null) {
-            expire(unprepared.running, nowNs, nowNs, neverAppended);
+            collectLate(unprepared.running, nowNs, appendedLate);
+            collectLate(waiting, nowNs, appendedLate);
             expire(unprepared.queued, nowNs, hopelessUntilNs, neverAppended);
         }
         for (ProposalBatch batch : appended) {
@@ -273,6 +280,15 @@ final class PendingProposals {
             if (appendedLate.size() > before) {
                 timedOut = timedOut == null ? new TimedOutCommands() : timedOut;
                 timedOut.add(batch, nowNs);
+            }
+        }
+    }
+
+    /** A proposal that is prepared, or being prepared, stays after its caller's deadline, as an appended one does. */
+    private static void collectLate(ArrayDeque<Proposal> queue, long nowNs, List<Proposal> into) {
+        for (Proposal each : queue) {
+            if (callerOf(each).deadlineNs() - nowNs <= 0 && !callerOf(each).isDone()) {
+                into.add(callerOf(each));
             }
         }
     }

@@ -442,7 +442,7 @@ final class PendingRequests {
         }
         PrepareBatch batch = task.preparing;
         if (preparations != null && batch != null) {
-            preparations.onDone(batch, proposal -> onPrepared(proposal, batch.failure));
+            preparations.onDone(batch, services.nowNs(), proposal -> onPrepared(proposal, batch.failure));
         }
         Throwable cause = task.failure();
         if (cause != null) {

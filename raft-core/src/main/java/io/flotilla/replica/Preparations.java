@@ -30,6 +30,7 @@ final class Preparations {
     /** Or while this many wait to be appended, because only an unprepared proposal can be shed. */
     private static final int MAX_WAITING_PROPOSALS = 1_024;
 
+    private static final long APPEND_WITHIN_NS = 5_000_000_000L;
     private static final int MAX_BATCH_PROPOSALS = 256;
 
     /** A session's command, which all its attempts share. */
@@ -120,11 +121,12 @@ final class Preparations {
     }
 
     /**
-     * Ends a batch. Proposals that have timed out or were forwarded meanwhile are left out.
+     * Ends a batch. Proposals that were forwarded meanwhile are left out. One that has timed out is still appended, or
+     * its caller would repeat a slow call without end.
      *
      * @param next gets the proposals to append, or those to fail if the batch has failed
      */
-    void onDone(PrepareBatch batch, Consumer<Proposal> next) {
+    void onDone(PrepareBatch batch, long nowNs, Consumer<Proposal> next) {
         Pending added = new Pending();
         for (int i = 0; i < batch.slots.size(); i++) {
             PrepareBatch.Slot slot = batch.slots.get(i);
@@ -134,7 +136,9 @@ final class Preparations {
             if (payload != null) {
                 added.firstTicket = Math.min(added.firstTicket, slot.ticket);
                 added.lastTicket = slot.ticket;
-                next.accept(new PreparedProposal(slot.proposal, payload, slot.ticket, slot.heldBytes, limit));
+                long deadlineNs = Math.max(slot.proposal.deadlineNs(), nowNs + APPEND_WITHIN_NS);
+                next.accept(
+                        new PreparedProposal(slot.proposal, payload, slot.ticket, slot.heldBytes, limit, deadlineNs));
             } else if (ends) {
                 next.accept(slot.proposal);
             }

@@ -12,9 +12,14 @@ public final class PreparedProposal extends Proposal {
     private final long heldBytes;
     private final ProposalLimit limit;
 
-    /** Counts the payload and {@code otherBytes} against {@code limit}, even if they exceed it. */
-    public PreparedProposal(Proposal original, byte[] payload, long ticket, long otherBytes, ProposalLimit limit) {
-        super(original.groupId(), original.kind(), payload, original.deadlineNs(), Routing.LOCAL_ONLY, 0);
+    /**
+     * Counts the payload and {@code otherBytes} against {@code limit}, even if they exceed it.
+     *
+     * @param deadlineNs until when it may wait to be appended
+     */
+    public PreparedProposal(
+            Proposal original, byte[] payload, long ticket, long otherBytes, ProposalLimit limit, long deadlineNs) {
+        super(original.groupId(), original.kind(), payload, deadlineNs, Routing.LOCAL_ONLY, 0);
         start(0);
         this.original = original;
         this.ticket = ticket;

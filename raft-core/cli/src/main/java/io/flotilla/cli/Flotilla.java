@@ -131,7 +131,11 @@ public final class Flotilla {
                     // Only these two have messages that are written for people.
                     boolean worded = failure instanceof FlotillaException
                             || failure.getClass().equals(IOException.class);
-                    err.println("error: " + Table.printable(String.valueOf(worded ? failure.getMessage() : failure)));
+                    String code = failure instanceof FlotillaException.Rejected rejection
+                            ? "rejected as " + rejection.code() + ": "
+                            : "";
+                    err.println("error: " + code
+                            + Table.printable(String.valueOf(worded ? failure.getMessage() : failure)));
                     return exitCode(failure);
                 });
         line.getCommandSpec().version("flotilla " + ClusterServer.release());

@@ -377,7 +377,9 @@ final class KeyCommands {
                 return propose(shards, to, generated, payload);
             } catch (FlotillaException.Unsupported | FlotillaException.PermissionDenied e) {
                 // A service without request ids answers the first, and a server of release 0.7 the second.
-                if (e.outcome() != Outcome.NOT_APPLIED) {
+                if (e.outcome() != Outcome.NOT_APPLIED
+                        || (e instanceof FlotillaException.Unsupported
+                                && !String.valueOf(e.getMessage()).contains("has not enabled"))) {
                     throw e;
                 }
                 progress("The service has refused that, so the command is sent without a request id.");

@@ -17,13 +17,13 @@ import java.util.Objects;
 @SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public final class EntityJson {
     /** The field of an event that has the name of its record. It is Jackson's default for such names. */
-    private static final String TYPE = "@type";
+    static final String TYPE = "@type";
 
     private static final Rules ANSWER = Rules.VALUE.forEntities(Rules.Defaults.WRITTEN);
 
     private EntityJson() {}
 
-    /** For clients' commands and queries, as {@code {"Name":{...}}}. An unknown field may have a default value. */
+    /** For clients' commands and queries, as {@code {"Name":{...}}}. An unknown field may be null. */
     public static JsonCodec<Object> requests(String owner, Collection<Class<?>> records) {
         return named(owner, records, Rules.REQUEST.forEntities(Rules.Defaults.IGNORED));
     }
@@ -33,7 +33,7 @@ public final class EntityJson {
         return named(owner, records, Rules.REQUEST.forEntities(Rules.Defaults.OMITTED));
     }
 
-    /** It writes all fields, and skips unknown ones. */
+    /** It writes all fields. It skips unknown ones, unless a known one is missing too, as after a renaming. */
     public static JsonCodec<Object> answers(String owner, Type type) {
         return codec(owner, new Bindings(ANSWER).resolve(type, owner), ANSWER, true);
     }
@@ -67,6 +67,11 @@ public final class EntityJson {
         } catch (IOException e) {
             return "";
         }
+    }
+
+    /** The bytes that the spellings of one command share, in every build. It never throws. */
+    public static byte[] canonicalForm(byte[] command) {
+        return CanonicalJson.of(command);
     }
 
     /** The name of a record in JSON. */

@@ -116,13 +116,15 @@ final class RecordBinding implements Binding {
         Refusal.require(in, JsonToken.START_OBJECT, "an object");
         @Nullable Object[] arguments = new Object[fields.size()];
         boolean[] seen = new boolean[arguments.length];
+        String unknown = null;
         for (String name = in.nextFieldName(); name != null; name = in.nextFieldName()) {
             Field field = fields.get(name);
             if (field == null && (ignoresOwn || removed.contains(name))) {
+                unknown = removed.contains(name) || name.equals(EntityJson.TYPE) ? unknown : name;
                 in.nextToken();
                 in.skipChildren();
             } else if (field == null) {
-                if (defaults != Rules.Defaults.IGNORED || !skipDefault(in)) {
+                if (defaults != Rules.Defaults.IGNORED || in.nextToken() != JsonToken.VALUE_NULL) {
                     throw Refusal.unknown("unknown field; remove it, or upgrade this build. " + type.getSimpleName()
                             + " has " + fields.keySet());
                 }
@@ -135,6 +137,11 @@ final class RecordBinding implements Binding {
             }
         }
         for (Field field : fields.values()) {
+            // The writer has written all its fields, so this one may have been renamed.
+            if (unknown != null && !seen[field.position] && defaults == Rules.Defaults.WRITTEN) {
+                throw Refusal.unknown("it has the unknown field " + Refusal.quote(unknown) + ", and lacks " + field.name
+                        + "; keep the name of a renamed field with @StoredAs, or declare a removal with @Removed");
+            }
             if (arguments[field.position] == null) {
                 arguments[field.position] = field.binding.missing();
             }
@@ -144,17 +151,6 @@ final class RecordBinding implements Binding {
             requireWritten(record, seen);
         }
         return record;
-    }
-
-    /** Reads the value of a field, and returns whether it is null, false, zero or empty. */
-    private static boolean skipDefault(JsonParser in) throws IOException {
-        JsonToken token = in.nextToken();
-        if (token.isStructStart()) {
-            return in.nextToken().isStructEnd();
-        }
-        return token == JsonToken.VALUE_NULL
-                || token == JsonToken.VALUE_FALSE
-                || (token.isNumeric() && in.getText().chars().allMatch(each -> "-.0".indexOf(each) >= 0));
     }
 
     /** Checks the constructed record and not the input, because a constructor can turn a value into the default. */

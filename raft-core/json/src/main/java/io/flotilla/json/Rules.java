@@ -14,7 +14,7 @@ record Rules(int bytes, int depth, int numberChars, Defaults defaults, boolean i
         /** It is not written, and the input must leave it out. */
         REFUSED,
         OMITTED,
-        /** It is not written, and the input may have it even if the field is unknown. */
+        /** It is not written, and an unknown field may be null. Its 0 or false could be a value, as for a wrapper. */
         IGNORED,
         WRITTEN
     }

@@ -22,7 +22,7 @@ public interface Context<S extends Record> extends View<S> {
 
     /**
      * Deletes the state, and all rows, timers and index terms. Request ids, and pending messages and events, stay. The
-     * call fails if the id has more than about 200,000 rows; remove those over several calls first.
+     * call fails if the id has more than about 200,000 rows, or 70,000 timers and terms; remove those over several calls first.
      */
     void delete();
 
@@ -44,16 +44,30 @@ public interface Context<S extends Record> extends View<S> {
     void send(Class<? extends Entity<?>> kind, String id, Command<?> command);
 
     /**
-     * Gives a message to this id's handler after a delay, once. It can be late, but is never early. An equal message that
-     * is pending is replaced. If the handler rejects the message, it is dropped.
+     * Gives a message to this id's handler after a delay, once. It can be late, but is never early. It replaces a pending
+     * timer with the same record, whatever its fields. If the handler rejects the message, it is dropped.
      *
-     * @param message at most 255 bytes as JSON, which names the timer
+     * @param message at most 255 bytes as JSON
      * @param delay zero to 100 years
      */
-    void setTimer(Message message, Duration delay);
+    default void setTimer(Message message, Duration delay) {
+        setTimer("", message, delay);
+    }
 
-    /** Cancels the timer with an equal message, if there is one. */
-    void cancelTimer(Message message);
+    /**
+     * As {@link #setTimer(Message, Duration)}, for one of several timers with the same record.
+     *
+     * @param name with the record's name and a slash, at most 255 bytes in UTF-8
+     */
+    void setTimer(String name, Message message, Duration delay);
+
+    /** Cancels the timer with this record, if there is one. */
+    default void cancelTimer(Class<? extends Message> type) {
+        cancelTimer("", type);
+    }
+
+    /** Cancels the timer with this name and this record, if there is one. */
+    void cancelTimer(String name, Class<? extends Message> type);
 
     /**
      * Lets {@link EntityClient#search} find this id by a term, until {@link #unindex}. It replaces the term's sort key.

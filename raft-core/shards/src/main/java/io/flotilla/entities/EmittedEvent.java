@@ -45,7 +45,7 @@ public record EmittedEvent(io.flotilla.shards.Event raw) {
      * Returns the event if its record has the name of this one. Unknown fields are skipped. Two kinds can have events
      * with one name, so check {@link #kind} then.
      *
-     * @throws JsonCodecException if the event does not fit the record
+     * @throws JsonCodecException if the event does not fit the record, or has an unknown field and lacks a known one
      */
     public <T extends Event> Optional<T> as(Class<T> type) {
         return EntityJson.nameOfEvent(raw.payload()).equals(EntityJson.nameOf(type))

@@ -14,7 +14,6 @@ import io.flotilla.shards.Shards;
 import io.flotilla.shards.TypedShards;
 import io.flotilla.shards.client.MatchStream;
 import io.flotilla.shards.format.Failures;
-import io.flotilla.shards.format.Names;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -171,10 +170,7 @@ public final class EntityClient<E extends Entity<?>> {
     }
 
     private byte[] keyOf(String id) {
-        if (id.isEmpty()) {
-            throw new FlotillaException.InvalidRequest("the id of an entity must not be empty");
-        }
-        return Names.encode("an id with its kind", kind.qualify(id), FlotillaException.InvalidRequest::new);
+        return kind.keyOf(id, FlotillaException.InvalidRequest::new);
     }
 
     private byte[] encode(Object input) {

@@ -32,21 +32,16 @@ final class EntityMachine implements LeaderMachine {
     }
 
     @Override
-    public Decoded decode(byte[] key, byte[] payload) {
-        Target target = targetOf(key);
+    public byte[] canonicalForm(byte[] payload) {
+        return EntityJson.canonicalForm(payload);
+    }
+
+    @Override
+    public byte[] call(byte[] payload, Recorder partition) throws Exception {
+        Target target = targetOf(partition.key());
         Object command = decode(target.kind.requests, payload);
         Handler handler = handlerOf(target, command, Handler.Role.COMMAND);
-        return new Decoded() {
-            @Override
-            public byte[] canonicalForm() {
-                return target.kind.requests.encode(command);
-            }
-
-            @Override
-            public byte[] run(Recorder partition) throws Exception {
-                return handler.encodeAnswer(handler.call(target.entity, command, contextOf(target, partition)));
-            }
-        };
+        return handler.encodeAnswer(handler.call(target.entity, command, contextOf(target, partition)));
     }
 
     @Override
@@ -58,8 +53,8 @@ final class EntityMachine implements LeaderMachine {
     }
 
     @Override
-    public void fire(String timer, Recorder partition) throws Exception {
-        receive(timer.getBytes(UTF_8), partition);
+    public void fire(byte[] message, Recorder partition) throws Exception {
+        receive(message, partition);
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.flotilla.entities;
 import io.flotilla.json.EntityJson;
 import io.flotilla.json.JsonCodec;
 import io.flotilla.json.RowJson;
+import io.flotilla.shards.format.Names;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -12,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -99,6 +101,14 @@ final class KindModel {
     /** The routing key of an id, or the stored form of a term. */
     String qualify(String text) {
         return name + "/" + Objects.requireNonNull(text, "an id or a term");
+    }
+
+    /** Returns the routing key of an id, or throws if no entity can have that id. */
+    byte[] keyOf(String id, Function<String, RuntimeException> error) {
+        if (id.isEmpty()) {
+            throw error.apply("the id of an entity must not be empty");
+        }
+        return Names.encode("an id with its kind", qualify(id), error);
     }
 
     /** The handler of a command, a query or a message; null if there is none. */

@@ -1,9 +1,7 @@
 package io.flotilla.entities;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import io.flotilla.json.EntityJson;
 import io.flotilla.shards.SortKey;
-import io.flotilla.shards.format.Names;
 import io.flotilla.shards.partition.OutsideLimits;
 import io.flotilla.shards.recording.Recorder;
 import java.time.Duration;
@@ -66,13 +64,13 @@ final class RecordedContext<S extends Record> extends StoredView<S> implements C
     }
 
     @Override
-    public void setTimer(Message message, Duration delay) {
-        partition.setTimer(timerOf(message), delay);
+    public void setTimer(String name, Message message, Duration delay) {
+        partition.setTimer(timerOf(name, message.getClass()), delay, encode(kind, message));
     }
 
     @Override
-    public void cancelTimer(Message message) {
-        partition.cancelTimer(timerOf(message));
+    public void cancelTimer(String name, Class<? extends Message> type) {
+        partition.cancelTimer(timerOf(name, type));
     }
 
     @Override
@@ -100,13 +98,12 @@ final class RecordedContext<S extends Record> extends StoredView<S> implements C
             throw new IllegalArgumentException(
                     "this service has no entity " + receiver.type.getName() + "; add it to Entities.of");
         }
-        partition.send(
-                Names.encode("the key of a receiver", receiver.qualify(id), OutsideLimits::new),
-                encode(receiver, message));
+        partition.send(receiver.keyOf(id, OutsideLimits::new), encode(receiver, message));
     }
 
-    private String timerOf(Message message) {
-        return new String(encode(kind, message), UTF_8);
+    /** It has no field of the message, so a later build finds the same timer. */
+    private static String timerOf(String name, Class<?> type) {
+        return EntityJson.nameOf(type) + (name.isEmpty() ? "" : "/" + name);
     }
 
     private static byte[] encode(KindModel receiver, Object message) {

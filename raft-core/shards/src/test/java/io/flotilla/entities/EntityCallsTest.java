@@ -169,7 +169,7 @@ class EntityCallsTest {
                 "{'gift':false}",
                 "{'note':null}",
                 "{'tags':[]}",
-                "{'later':0,'next':[],'last':null}",
+                "{'later':null}",
                 "{'at':'2030-01-31T12:00:00.000Z'}",
                 "{'at':'2030-01-31T12:00:01+01:00'}",
                 "{'due':'2030-01-31T12:00:00+01:00'}",
@@ -183,14 +183,13 @@ class EntityCallsTest {
 
     @Test
     void spellingsOfOneCommandShareItsRequestId() {
-        service.send("box/a", "r", "{'Form':{'gift':false,'at':'2030-01-31T13:00:00+01:00'}}")
+        service.send("box/a", "r", "{'Form':{'gift':false,'note':'a','discount':2.0}}")
                 .join();
-        service.send("box/a", "r", "{'Form':{'at':'2030-01-31T12:00:00Z','tags':[]}}")
+        service.send("box/a", "r", "{'Form':{'discount':2,'tags':[],'note':'a'}}")
                 .join();
 
         assertThat(box.runs).isOne();
-        assertFails(service.send("box/a", "r", "{'Form':{'discount':-1}}"), Unsupported.class)
-                .hasMessageContaining("same request id");
+        assertFails(service.send("box/a", "r", "{'Form':{'discount':2}}"), FlotillaException.RequestIdReused.class);
     }
 
     @Test
@@ -318,7 +317,7 @@ class EntityCallsTest {
         assertThat(box.notes).containsExactly("beside");
 
         run("a", each -> {
-                    each.cancelTimer(new Box.Note("x"));
+                    each.cancelTimer("x", Box.Note.class);
                     return timers(each, "later");
                 })
                 .join();
@@ -393,7 +392,7 @@ class EntityCallsTest {
     /** Sets one timer for each of the next seconds. */
     private static String timers(Context<Box.State> context, String... texts) {
         for (int i = 0; i < texts.length; i++) {
-            context.setTimer(new Box.Note(texts[i]), Duration.ofSeconds(i + 1L));
+            context.setTimer(texts[i], new Box.Note(texts[i]), Duration.ofSeconds(i + 1L));
         }
         return "";
     }

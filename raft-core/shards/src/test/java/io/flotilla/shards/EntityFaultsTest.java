@@ -57,7 +57,7 @@ class EntityFaultsTest extends ShardFaults {
         }
 
         void on(Plan plan, Context<State> job) {
-            job.setTimer(new Note(plan.text), Duration.ofMillis(plan.delayMs));
+            job.setTimer(plan.text, new Note(plan.text), Duration.ofMillis(plan.delayMs));
         }
 
         void on(Send send, Context<State> job) {

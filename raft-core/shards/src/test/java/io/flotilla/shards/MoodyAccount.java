@@ -137,14 +137,17 @@ final class MoodyAccount extends Entity<MoodyAccount.State> {
 
     State on(Schedule schedule, Context<State> account) {
         // The names have the other order, so only the deadlines can give the right one.
-        account.setTimer(new Ring(schedule.call, 2), Duration.ofMillis(schedule.delayMs));
-        account.setTimer(new Ring(schedule.call, 1), Duration.ofMillis(schedule.delayMs + 1 + random.nextInt(500)));
+        account.setTimer(schedule.call + "/2", new Ring(schedule.call, 2), Duration.ofMillis(schedule.delayMs));
+        account.setTimer(
+                schedule.call + "/1",
+                new Ring(schedule.call, 1),
+                Duration.ofMillis(schedule.delayMs + 1 + random.nextInt(500)));
         return change(account, Operation.SCHEDULE, schedule.call, Long.toString(schedule.delayMs), 0);
     }
 
     State on(Cancel cancel, Context<State> account) {
-        account.cancelTimer(new Ring(cancel.scheduled, 1));
-        account.cancelTimer(new Ring(cancel.scheduled, 2));
+        account.cancelTimer(cancel.scheduled + "/1", Ring.class);
+        account.cancelTimer(cancel.scheduled + "/2", Ring.class);
         return change(account, Operation.CANCEL, cancel.call, cancel.scheduled, 0);
     }
 

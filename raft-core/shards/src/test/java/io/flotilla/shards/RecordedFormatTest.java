@@ -50,7 +50,7 @@ class RecordedFormatTest {
             context.put(ROWS, "a", new State(0));
             context.remove(ROWS, "b");
             context.setTimer(new Note(1), Duration.ZERO);
-            context.cancelTimer(new Note(2));
+            context.cancelTimer("2", Note.class);
             context.index("plain");
             context.index("sorted", SortKey.of(3));
             context.unindex("old");

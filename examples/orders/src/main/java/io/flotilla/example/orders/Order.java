@@ -66,7 +66,7 @@ public class Order extends Entity<Order.State> {
         if (order.state().status != Status.UNPAID) {
             throw new Rejected("not-payable");
         }
-        order.cancelTimer(new Expire());
+        order.cancelTimer(Expire.class);
         return publish(order.state().with(Status.PAID), order);
     }
 

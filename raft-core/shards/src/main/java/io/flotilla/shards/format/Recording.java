@@ -6,7 +6,7 @@ import java.util.List;
  * What one call of the application has read and done on the leader. It is part of format 4.
  *
  * @param ticket names it to the leader that has made it. No state depends on it
- * @param commandDigest of the command's canonical form; empty without a request id, or if it could not be decoded
+ * @param commandDigest of the command's canonical form; empty without a request id
  * @param result in its {@link Envelope}; empty if the call has not run, because the leader took it for a repetition
  * @param reads see {@link RecordedReads}
  * @param changes see {@link Change}; empty unless the result is an answer
@@ -24,7 +24,7 @@ public record Recording(
         /** The row. */
         DELETE,
         CLEAR,
-        /** The name, and the delay in milliseconds. */
+        /** The name, the delay in milliseconds, and the message. */
         SET_TIMER,
         /** The name. */
         CANCEL_TIMER,

@@ -629,7 +629,9 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
 
     private boolean mayDeliver(ReadView store) {
         ShardState state = shared(store);
-        return state.reconciledRepairs == context.repairs.getAsInt() && !state.isHeld();
+        return state.reconciledRepairs == context.repairs.getAsInt()
+                && !state.isHeld()
+                && !state.contradicts(preparesCommands());
     }
 
     private byte @Nullable [] receiver(ReadView store) {

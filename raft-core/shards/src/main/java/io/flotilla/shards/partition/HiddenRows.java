@@ -7,6 +7,7 @@ import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.TimedStateMachine;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -117,6 +118,30 @@ public final class HiddenRows {
         return value != null;
     }
 
+    /** As {@link #remove(byte[])}. The timers that have waited behind this one need not wait for its pause. */
+    boolean removeTimer(byte[] row) {
+        byte[] value = store.get(row);
+        if (value != null) {
+            remove(row, value);
+            wakeQueue(row, value);
+        }
+        return value != null;
+    }
+
+    /** Makes the first timer of a queue due, once another has left that queue, unless it has failed itself. */
+    void wakeQueue(byte[] left, byte[] leftValue) {
+        if (StoredTimer.positionOf(leftValue) == 0) {
+            return;
+        }
+        byte[] start = HiddenKeys.queueStart(left);
+        for (ReadView.Entry head : store.scan(start, ReadView.prefixEnd(start), 1)) {
+            byte[] value = Objects.requireNonNull(store.get(head.value()));
+            if (StoredTimer.decode(value).failures() == 0 && HiddenKeys.deadline(value) > entry.timeMs()) {
+                postpone(head.value(), value, entry.timeMs());
+            }
+        }
+    }
+
     void remove(byte[] row, byte[] value) {
         store.delete(row);
         removeEntry(row, value);
@@ -145,7 +170,7 @@ public final class HiddenRows {
         }
     }
 
-    /** Gives a timer or a request id a later deadline. It changes {@code value}. */
+    /** Gives a timer or a request id another deadline. It changes {@code value}. */
     void postpone(byte[] row, byte[] value, long deadlineMs) {
         remove(row, value);
         HiddenKeys.setDeadline(value, deadlineMs);

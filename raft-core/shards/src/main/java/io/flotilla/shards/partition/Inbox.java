@@ -118,6 +118,7 @@ public final class Inbox {
         } else if (receipt != null) {
             return new Verdict(true, new String(receipt, UTF_8));
         } else if (item.version() > scope.entry.applicationVersion()
+                || (item.kind() == Delivery.Kind.UNDECODABLE && scope.state.recordsCalls) // only its own leader decides
                 || wasReleased(item.id())
                 || (!waitingPairs.isEmpty() && waitingPairs.contains(pairOf(item)))) {
             waitingPairs.add(pairOf(item));

@@ -65,7 +65,7 @@ public record Inspection(
     public static boolean skip(WriteView store, HiddenRows hidden, byte[] arrival, String id) {
         byte[] timer = RecordedTimers.failedWithId(store, id);
         if (timer != null) {
-            return hidden.remove(timer);
+            return hidden.removeTimer(timer);
         }
         byte[] event = store.get(HiddenKeys.arrivalEntry(arrival));
         byte[] row = event != null ? event : store.get(HiddenKeys.messageEntry(arrival));

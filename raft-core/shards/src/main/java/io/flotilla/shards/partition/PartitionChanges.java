@@ -133,18 +133,23 @@ public final class PartitionChanges extends PartitionView.Writable implements Pa
 
     @Override
     public void setTimer(String name, Duration delay) {
+        setTimer(name, delay, new byte[0]);
+    }
+
+    /** @param message only a group that records its calls stores it */
+    void setTimer(String name, Duration delay, byte[] message) {
         byte[] row = named(HiddenKeys.TIMER, "the name of a timer", name);
         // At least 1 ms, so that a timer which sets itself again waits for another entry.
         long delayMs = Math.max(1, CallLimits.delayMs(delay) + scope.replica.roundingMs());
-        byte[] value = scope.state.recordsCalls ? new StoredTimer(0, 0, 0, "").encode() : new byte[Long.BYTES];
+        byte[] value = scope.state.recordsCalls ? new StoredTimer(0, 0, 0, message, "").encode() : new byte[Long.BYTES];
         HiddenKeys.setDeadline(value, scope.entry.timeMs() + delayMs);
-        scope.hidden.remove(row);
+        scope.hidden.removeTimer(row);
         scope.hidden.add(row, value);
     }
 
     @Override
     public boolean cancelTimer(String name) {
-        return scope.hidden.remove(named(HiddenKeys.TIMER, "the name of a timer", name));
+        return scope.hidden.removeTimer(named(HiddenKeys.TIMER, "the name of a timer", name));
     }
 
     @Override

@@ -1,7 +1,5 @@
 package io.flotilla.shards.partition;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.Opcode;
@@ -28,24 +26,25 @@ public final class RecordedTimers {
     /** Bounds the search for the failed timers that status shows. */
     private static final int MAX_SEARCHED = 2_000;
 
-    /** A timer that the leader has found due. An entry acts on it only while it has this deadline. */
+    /** A timer that the leader has found due. An entry acts on it only while it has this deadline and this message. */
     @SuppressWarnings("ArrayRecordComponent") // instances are never compared
-    public record Due(byte[] row, long deadlineMs) {
+    public record Due(byte[] row, long deadlineMs, byte[] message) {
+        static Due of(ReadView store, byte[] row) {
+            StoredTimer timer = StoredTimer.decode(valueOf(store, row));
+            return new Due(row, timer.deadlineMs(), timer.message());
+        }
+
         public byte[] key() {
             return HiddenKeys.routingKey(row);
         }
 
-        public String name() {
-            return new String(HiddenKeys.name(row), UTF_8);
-        }
-
         public void write(Wire.Writer out) {
-            out.key(key()).key(HiddenKeys.name(row)).number(deadlineMs);
+            out.key(key()).key(HiddenKeys.name(row)).number(deadlineMs).key(message);
         }
 
         static Due read(Wire.Reader in) {
             byte[] key = in.key();
-            return new Due(HiddenKeys.row(RowKeys.hash(key), key, HiddenKeys.TIMER, in.key()), in.number());
+            return new Due(HiddenKeys.row(RowKeys.hash(key), key, HiddenKeys.TIMER, in.key()), in.number(), in.key());
         }
     }
 
@@ -57,8 +56,7 @@ public final class RecordedTimers {
         return fromMs > nowMs
                 ? List.of()
                 : store.scan(HiddenKeys.timerStart(fromMs), HiddenKeys.timerStart(nowMs + 1), limit).stream()
-                        .map(entry -> new Due(
-                                HiddenKeys.rowOfDeadlineEntry(entry.key()), HiddenKeys.deadlineOfEntry(entry.key())))
+                        .map(entry -> Due.of(store, HiddenKeys.rowOfDeadlineEntry(entry.key())))
                         .toList();
     }
 
@@ -72,7 +70,7 @@ public final class RecordedTimers {
     public static List<Due> queueOf(ReadView store, byte[] timer, int limit) {
         byte[] start = HiddenKeys.queueStart(timer);
         return store.scan(start, ReadView.prefixEnd(start), limit).stream()
-                .map(entry -> new Due(entry.value(), HiddenKeys.deadline(valueOf(store, entry.value()))))
+                .map(entry -> Due.of(store, entry.value()))
                 .toList();
     }
 
@@ -110,6 +108,7 @@ public final class RecordedTimers {
         return value != null
                         && HiddenKeys.deadline(value) == timer.deadlineMs
                         && timer.deadlineMs <= scope.entry.timeMs()
+                        && Arrays.equals(StoredTimer.decode(value).message(), timer.message)
                 ? value
                 : null;
     }
@@ -127,8 +126,11 @@ public final class RecordedTimers {
                     scope.entry.timeMs() + pauseMs,
                     old.failures() + 1,
                     Math.max(1, old.position()),
+                    old.message(),
                     Envelope.reasonOf(result));
             scope.hidden.add(timer.row, next.encode());
+        } else {
+            scope.hidden.wakeQueue(timer.row, value);
         }
         return result;
     }
@@ -144,13 +146,19 @@ public final class RecordedTimers {
                 return false;
             });
         }
-        StoredTimer next =
-                new StoredTimer(Math.max(old.deadlineMs(), headDeadlineMs), old.failures(), position[0], old.failure());
-        if (!next.equals(old)) {
+        byte[] next = new StoredTimer(
+                        Math.max(old.deadlineMs(), headDeadlineMs),
+                        old.failures(),
+                        position[0],
+                        old.message(),
+                        old.failure())
+                .encode();
+        boolean changes = !Arrays.equals(next, value);
+        if (changes) {
             scope.hidden.remove(row, value);
-            scope.hidden.add(row, next.encode());
+            scope.hidden.add(row, next);
         }
-        return !next.equals(old);
+        return changes;
     }
 
     /** The rows of the first timers that have failed. */

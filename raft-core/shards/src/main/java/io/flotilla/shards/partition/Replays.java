@@ -43,8 +43,8 @@ public final class Replays implements Calls {
         }
     };
 
-    private static final String UNCOMPARED = "this key has applied a command under the same request id, and the"
-            + " leader's build cannot decode this command to compare the two; repeat it after the deploy";
+    private static final String TOO_LARGE_TO_DELETE = "the id has too many rows, timers and index terms to delete in"
+            + " one call; remove some of them in other calls first";
 
     private final RecordedEntry entry;
     private final CallWatch watch;
@@ -80,12 +80,9 @@ public final class Replays implements Calls {
         };
         if (header.requestId().length == 0) {
             return command.get();
-        } else if (recording.commandDigest().length == HiddenKeys.DIGEST_BYTES) {
-            return RequestIds.once(scope, header, hash, recording.commandDigest(), command);
         }
-        // The command could not be decoded, so it has no digest. Another build may have applied it.
-        boolean isStored = RequestIds.once(scope, header, hash, new byte[0], () -> null) != null;
-        return isStored ? Result.of(Envelope.unsupported(UNCOMPARED)) : command.get();
+        Wire.require(recording.commandDigest().length == HiddenKeys.DIGEST_BYTES, "its digest has a wrong length");
+        return RequestIds.once(scope, header, hash, recording.commandDigest(), command);
     }
 
     @Override
@@ -125,7 +122,7 @@ public final class Replays implements Calls {
             }
         } catch (OutsideLimits | Wire.Malformed e) { // every replica throws these alike
             scope.hidden.rollbackToSavepoint();
-            return Envelope.error(String.valueOf(e.getMessage()));
+            return Envelope.error(e instanceof KeyTooLarge ? TOO_LARGE_TO_DELETE : String.valueOf(e.getMessage()));
         }
         onReplayed.accept(recording);
         return recording.result();
@@ -137,7 +134,7 @@ public final class Replays implements Calls {
                 case PUT -> partition.put(in.bytes(), in.bytes());
                 case DELETE -> partition.delete(in.bytes());
                 case CLEAR -> partition.clear();
-                case SET_TIMER -> partition.setTimer(nameIn(in), Duration.ofMillis(in.number()));
+                case SET_TIMER -> partition.setTimer(nameIn(in), Duration.ofMillis(in.number()), in.key());
                 case CANCEL_TIMER -> partition.cancelTimer(nameIn(in));
                 case INDEX -> index(partition, nameIn(in), in.key());
                 case UNINDEX -> partition.unindex(nameIn(in));

@@ -7,7 +7,6 @@ import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.partition.CallWatch;
 import io.flotilla.shards.partition.OutsideLimits;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -16,10 +15,10 @@ final class CallRunner {
     private static final Logger LOG = LoggerFactory.getLogger(CallRunner.class);
     private static final long LOG_EVERY_MS = 10_000;
 
-    /** Application code. It returns an answer, or an empty result if the command has not run. */
+    /** Application code. It returns an answer. */
     @FunctionalInterface
     interface Call {
-        byte @Nullable [] run() throws Exception;
+        byte[] run() throws Exception;
     }
 
     private final long group;
@@ -34,15 +33,15 @@ final class CallRunner {
         this.running = running;
     }
 
-    /** Returns the result in its envelope; empty if the call has returned null. Throws if the storage has failed. */
+    /** Returns the result in its envelope. Throws if the storage has failed. */
     byte[] run(CallWatch.Kind kind, Recorder partition, Call call) {
         long startMs = watch.nowMs();
         running.begin(kind, partition.key(), startMs);
         try {
             byte[] answer = call.run();
-            partition.count(answer == null ? 0 : answer.length);
+            partition.count(answer.length);
             partition.close();
-            return answer == null ? new byte[0] : Objects.requireNonNull(Envelope.answer(answer));
+            return Objects.requireNonNull(Envelope.answer(answer));
         } catch (Throwable e) { // user code may throw anything
             partition.close();
             return resultOf(kind, partition.key(), e);

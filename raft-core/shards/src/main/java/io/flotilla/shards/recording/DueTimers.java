@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * join the queue.
  */
 final class DueTimers {
-    private static final int MAX_TIMER_BYTES = 2 * (1 + Names.MAX_BYTES) + Long.BYTES + 1;
+    private static final int MAX_TIMER_BYTES = 3 * (1 + Names.MAX_BYTES) + Long.BYTES + 1;
 
     /** @param runs false if the timer only waits behind another */
     record Step(RecordedTimers.Due timer, boolean runs) {}

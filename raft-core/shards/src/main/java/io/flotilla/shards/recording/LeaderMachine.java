@@ -42,20 +42,15 @@ public interface LeaderMachine extends PartitionMachine {
         return expected instanceof OutsideLimits ? Envelope.error(reason) : Envelope.unsupported(reason);
     }
 
-    /** A client's command. */
-    interface Decoded {
-        /** The bytes that all spellings of this command share. */
-        byte[] canonicalForm();
+    /** The bytes that all spellings of a client's command share. It runs no code of the application, and never throws. */
+    byte[] canonicalForm(byte[] command);
 
-        /** Returns the answer. */
-        byte[] run(Recorder partition) throws Exception;
-    }
-
-    Decoded decode(byte[] key, byte[] command) throws Exception;
+    /** Runs a client's command, and returns the answer. */
+    byte[] call(byte[] command, Recorder partition) throws Exception;
 
     void receive(byte[] message, Recorder partition) throws Exception;
 
-    void fire(String timer, Recorder partition) throws Exception;
+    void fire(byte[] message, Recorder partition) throws Exception;
 
     /** Handles a message that its receiver has rejected. After a rejection, the partition keeps the message. */
     void takeBack(byte[] message, byte[] receiver, FlotillaException.Rejected reason, Recorder partition)

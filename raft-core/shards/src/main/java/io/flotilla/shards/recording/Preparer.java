@@ -41,6 +41,7 @@ public final class Preparer {
     private final CallRunner runner;
     private final LongSupplier wallClockMs;
     private final Overlay overlay = new Overlay();
+    private final SlowFailures slowFailures;
     private long term;
     private long lastTicket;
 
@@ -51,6 +52,7 @@ public final class Preparer {
         this.watch = watch;
         this.runner = new CallRunner(group, watch, running);
         this.wallClockMs = wallClockMs;
+        this.slowFailures = new SlowFailures(watch::nowMs);
     }
 
     /** Throws only if the storage has failed. */
@@ -119,17 +121,13 @@ public final class Preparer {
             }
             byte[] idRow = header.requestId().length == 0 ? null : RequestIds.rowOf(header, hash);
             boolean isRepetition = idRow != null && isUsed(header.key(), idRow);
-            byte[][] canonical = {null};
             EntryDraft draft = newDraft(batch.command().remaining() - payload.length + 1L);
             Recorder partition = newRecorder(header.key(), hash);
-            byte[] result = runner.run(CallWatch.Kind.COMMAND, partition, () -> {
-                LeaderMachine.Decoded command = application.decode(header.key(), payload);
-                canonical[0] = idRow == null ? null : command.canonicalForm();
-                return isRepetition ? null : command.run(partition);
-            });
-            byte[] digest = canonical[0] == null ? NOTHING : RequestIds.digestOf(canonical[0]);
-            boolean storesId = digest.length > 0 && result.length > 0 && Envelope.isFinal(result);
-            draft.add(partition, partition.finish(digest, result), storesId ? idRow : null);
+            byte[] digest = idRow == null ? NOTHING : RequestIds.digestOf(application.canonicalForm(payload));
+            byte[] result = isRepetition
+                    ? NOTHING
+                    : runner.run(CallWatch.Kind.COMMAND, partition, () -> application.call(payload, partition));
+            draft.add(partition, partition.finish(digest, result), Envelope.isFinal(result) ? idRow : null);
             byte[] envelope = new byte[batch.command().remaining() - payload.length];
             batch.command().get(envelope);
             draft.replace(batch, envelope, firstTicket, watch.nowMs());
@@ -202,7 +200,7 @@ public final class Preparer {
                 }
                 Recorder partition = newRecorder(timer.key(), RowKeys.hashOf(timer.row()));
                 if (!record(draft, CallWatch.Kind.TIMER, partition, timer.row(), () -> {
-                    application.fire(timer.name(), partition);
+                    application.fire(timer.message(), partition);
                     return NOTHING;
                 })) {
                     due.onFailed(timer);
@@ -214,7 +212,9 @@ public final class Preparer {
         /** Returns whether the entry has the call, with a final result. */
         private boolean record(
                 EntryDraft draft, CallWatch.Kind kind, Recorder partition, byte[] hiddenRow, CallRunner.Call call) {
-            byte[] result = runner.run(kind, partition, call);
+            byte[] result = kind == CallWatch.Kind.MESSAGE
+                    ? slowFailures.resultOf(hiddenRow, () -> runner.run(kind, partition, call))
+                    : runner.run(kind, partition, call);
             boolean isFinal = Envelope.isFinal(result);
             return draft.add(partition, partition.finish(NOTHING, result), isFinal ? hiddenRow : null) && isFinal;
         }

@@ -136,9 +136,17 @@ public final class Recorder implements ReadView {
         writes.clear(ticket);
     }
 
-    public void setTimer(String name, Duration delay) {
+    public void setTimer(String name, Duration delay, byte[] message) {
+        if (message.length > Names.MAX_BYTES) {
+            throw new OutsideLimits("the message of a timer may have " + Names.MAX_BYTES + " bytes, not "
+                    + message.length + "; keep its data in the state");
+        }
         byte[] encoded = nameOf("the name of a timer", name);
-        add(Recording.Change.SET_TIMER.writer().key(encoded).number(CallLimits.delayMs(delay)));
+        add(Recording.Change.SET_TIMER
+                .writer()
+                .key(encoded)
+                .number(CallLimits.delayMs(delay))
+                .key(message));
         writes.mark(HiddenKeys.row(hash, key, HiddenKeys.TIMER, encoded), ticket);
     }
 

@@ -26,8 +26,8 @@ public final class RunningCall {
         return call == null || ms < HUNG_MS
                 ? ""
                 : "a " + call.kind.text() + " of key " + RowKeys.describe(call.key) + " has run for " + ms / 1_000
-                        + " s, and all keys of the group wait; a thread dump shows where. Deploy a fix, or stop that"
-                        + " call and restart this server";
+                        + " s, and all keys of the group wait; a thread dump shows where. Deploy a build that"
+                        + " fixes the handler, or throws for this key, and restart the servers";
     }
 
     void begin(CallWatch.Kind kind, byte[] key, long startMs) {

@@ -46,8 +46,10 @@ public final class ShopServer {
                                     event -> event.as(Order.State.class).orElseThrow()))
                     : ShardService.builder(stores, () -> new Orders(TIME_TO_PAY, Model.CODEC))
                             .sink(EventSink.forEach(event -> Model.STATE.decode(event.payload())));
-            try (var server =
-                    ShardServer.builder(settings, service.groups(Integer.getInteger(GROUPS, 1)).build()).start()) {
+            try (var server = ShardServer.builder(
+                            settings,
+                            service.groups(Integer.getInteger(GROUPS, 1)).build())
+                    .start()) {
                 NodeHost host = server.host();
                 host.calls()
                         .register(

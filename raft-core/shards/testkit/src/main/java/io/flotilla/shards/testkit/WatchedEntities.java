@@ -23,8 +23,13 @@ record WatchedEntities(LeaderMachine machine, BiConsumer<String, Throwable> onBu
     }
 
     @Override
-    public Decoded decode(byte[] key, byte[] command) throws Exception {
-        return machine.decode(key, command);
+    public byte[] canonicalForm(byte[] command) {
+        return machine.canonicalForm(command);
+    }
+
+    @Override
+    public byte[] call(byte[] command, Recorder partition) throws Exception {
+        return machine.call(command, partition);
     }
 
     @Override
@@ -33,8 +38,8 @@ record WatchedEntities(LeaderMachine machine, BiConsumer<String, Throwable> onBu
     }
 
     @Override
-    public void fire(String timer, Recorder partition) throws Exception {
-        watch("timer " + timer, partition, () -> machine.fire(timer, partition));
+    public void fire(byte[] message, Recorder partition) throws Exception {
+        watch("a timer", partition, () -> machine.fire(message, partition));
         onTimer.run();
     }
 
