@@ -116,10 +116,13 @@ final class EntityRun extends ShardFaults {
             }
             heal();
             deployBugAndFix();
-            if (inMemory) {
-                restore();
-            }
             audit();
+            if (inMemory) {
+                mood.throwsPercent = 10;
+                startLoad();
+                restore();
+                audit();
+            }
             repair();
             return this;
         } finally {
@@ -248,6 +251,9 @@ final class EntityRun extends ShardFaults {
         stage.runFor(random.nextInt(3_000));
         if (fault.equals("full disk")) {
             stage.disk(host).setFull(false);
+            assertThat(stage.runUntil(() -> !host(host).status().contains("log store is full"), TIMEOUT.toMillis()))
+                    .as("a host notices free space")
+                    .isTrue();
         } else if (fault.equals("stall")) {
             stage.hangStore(host, false);
         }
@@ -309,7 +315,7 @@ final class EntityRun extends ShardFaults {
 
     /** Backs up under load. The restored service has all that was acknowledged, balances, and takes calls. */
     private void restore() {
-        cluster.awaitSettled();
+        stage.runFor(3_000);
         Path directory = RestoreEpisode.temporaryDirectory();
         ShardStage restored = stageOf(seed + 1, 1);
         try {
