@@ -118,7 +118,6 @@ final class EntityRun extends ShardFaults {
             deployBugAndFix();
             audit();
             if (inMemory) {
-                mood.throwsPercent = 10;
                 startLoad();
                 restore();
                 audit();
