@@ -22,6 +22,7 @@ import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.ShardIds;
 import io.flotilla.shards.format.ShardLimits;
+import io.flotilla.shards.format.Threads;
 import io.flotilla.shards.format.Wire;
 import io.flotilla.statemachine.Result;
 import java.time.Duration;
@@ -30,6 +31,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -81,13 +83,18 @@ public final class Shards {
     private final LoadShare loadShare;
     private final int retentionSeconds;
 
+    /** Null if a future completes on the thread that has its result. */
+    private final @Nullable Executor callbacks;
+
     private Shards(
             @Nullable GroupCaller groups,
             ShardScheduler scheduler,
             Sender router,
             Finder finder,
             LoadShare loadShare,
-            int retentionSeconds) {
+            int retentionSeconds,
+            @Nullable Executor callbacks) {
+        this.callbacks = callbacks;
         this.groups = groups;
         this.scheduler = scheduler;
         this.router = router;
@@ -140,7 +147,7 @@ public final class Shards {
                         ? client.name(timeout)
                         : CompletableFuture.completedFuture(""));
         LoadShare loadShare = new LoadShare(likelyOwners, caller == null ? Long.MAX_VALUE : caller.maxBytesInMemory());
-        return new Shards(caller, scheduler, sender, finder, loadShare, DEFAULT_RETENTION_SECONDS);
+        return new Shards(caller, scheduler, sender, finder, loadShare, DEFAULT_RETENTION_SECONDS, null);
     }
 
     /**
@@ -156,8 +163,32 @@ public final class Shards {
                 || retention.compareTo(Duration.ofSeconds(Envelope.MAX_RETENTION_SECONDS)) > 0) {
             throw new FlotillaException.InvalidRequest("the retention must be 1 s to 30 days, not " + retention);
         }
-        return new Shards(groups, scheduler, router, finder, loadShare, (int)
-                retention.plusNanos(999_999_999).toSeconds());
+        return new Shards(
+                groups,
+                scheduler,
+                router,
+                finder,
+                loadShare,
+                (int) retention.plusNanos(999_999_999).toSeconds(),
+                callbacks);
+    }
+
+    /**
+     * Returns a client that shares these routes, and completes each future in a task of its own. So a callback that
+     * blocks delays no other result while the executor has a free thread. Futures then complete in any order.
+     *
+     * @param executor a task that it rejects runs on the thread that has the result
+     * @since 0.10
+     */
+    public Shards withCallbacksOn(Executor executor) {
+        return new Shards(
+                groups,
+                scheduler,
+                router,
+                finder,
+                loadShare,
+                retentionSeconds,
+                Objects.requireNonNull(executor, "executor"));
     }
 
     /** Whether this id is one of those for groups with keys. */
@@ -199,16 +230,16 @@ public final class Shards {
             byte[] key, @Nullable String requestId, int version, byte[] command, Duration timeout) {
         long hash = hashOf(key);
         if (requestId == null && version <= 0) {
-            return router.send(hash, Envelope.user(key, sized(command)), true, Poll.millisOf(timeout));
+            return send(hash, Envelope.user(key, sized(command)), true, Poll.millisOf(timeout));
         }
         byte[] id = requestId == null ? new byte[0] : name("a request id", requestId);
         byte[] envelope = Envelope.extended(key, Math.max(0, version), id, retentionSeconds, sized(command));
-        return router.send(hash, envelope, true, Poll.millisOf(timeout));
+        return send(hash, envelope, true, Poll.millisOf(timeout));
     }
 
     /** Performs a linearizable read of the partition of a key, and returns the state machine's answer. */
     public CompletableFuture<byte @Nullable []> read(byte[] key, byte[] query, Duration timeout) {
-        return checked(() -> router.send(hashOf(key), Envelope.user(key, sized(query)), false, Poll.millisOf(timeout)))
+        return checked(() -> send(hashOf(key), Envelope.user(key, sized(query)), false, Poll.millisOf(timeout)))
                 .thenApply(Result::data);
     }
 
@@ -228,7 +259,7 @@ public final class Shards {
                     }
                     byte[] query =
                             Opcode.LIST.writer().bytes(start).number(limit).toBytes();
-                    return router.send(RowKeys.hashOf(start), query, false, Poll.millisOf(timeout));
+                    return send(RowKeys.hashOf(start), query, false, Poll.millisOf(timeout));
                 })
                 .thenApply(answer -> {
                     Wire.Reader in = new Wire.Reader(Objects.requireNonNull(answer.data()));
@@ -282,7 +313,7 @@ public final class Shards {
         return checked(() -> {
             ShardLimits.requireWithin("the limit of a page", limit, MAX_PAGE_KEYS);
             byte[] encoded = term == null ? new byte[0] : name("an index term", term);
-            return finder.find(encoded, sized(query).clone(), from, limit, reportsFailures, timeout);
+            return handOver(finder.find(encoded, sized(query).clone(), from, limit, reportsFailures, timeout));
         });
     }
 
@@ -300,7 +331,7 @@ public final class Shards {
     CompletableFuture<MatchPage<byte[]>> search(
             SearchRange range, byte[] query, byte @Nullable [] cursor, int limit, Duration timeout) {
         ShardLimits.requireWithin("the limit of a page", limit, MAX_PAGE_KEYS);
-        return finder.search(range, sized(query).clone(), cursor, limit, timeout);
+        return handOver(finder.search(range, sized(query).clone(), cursor, limit, timeout));
     }
 
     LoadShare loadShare() {
@@ -321,17 +352,17 @@ public final class Shards {
      *     if another has replaced it
      */
     public CompletableFuture<ShardStatus> resize(int groups, Duration timeout) {
-        return admin().resize(groups, timeout);
+        return handOver(admin().resize(groups, timeout));
     }
 
     /** As {@link #resize}, but completes once the resize is recorded. {@link #status} shows its progress. */
     public CompletableFuture<@Nullable Void> startResize(int groups, Duration timeout) {
-        return admin().startResize(groups, timeout);
+        return handOver(admin().startResize(groups, timeout));
     }
 
     /** Returns the ranges, sizes and moves. It needs the map group, and waits up to 5 s for each of the others. */
     public CompletableFuture<ShardStatus> status(Duration timeout) {
-        return admin().status(timeout);
+        return handOver(admin().status(timeout));
     }
 
     /**
@@ -344,7 +375,7 @@ public final class Shards {
      *     if the reconciliation continues
      */
     public CompletableFuture<ShardStatus> reconcile(Duration timeout) {
-        return admin().reconcile(timeout);
+        return handOver(admin().reconcile(timeout));
     }
 
     /**
@@ -359,7 +390,7 @@ public final class Shards {
      *     {@code APPLIED} if that continues
      */
     public CompletableFuture<ShardStatus> confirmSurvivors(Collection<String> hostIds, Duration timeout) {
-        return admin().confirmSurvivors(hostIds, timeout);
+        return handOver(admin().confirmSurvivors(hostIds, timeout));
     }
 
     /**
@@ -369,7 +400,7 @@ public final class Shards {
      * @return the status once they are in service. Fails with {@code InvalidRequest} if other ranges are lost by now
      */
     public CompletableFuture<ShardStatus> acceptLoss(List<ShardStatus.Range> lost, Duration timeout) {
-        return admin().acceptLoss(lost, timeout);
+        return handOver(admin().acceptLoss(lost, timeout));
     }
 
     /**
@@ -379,7 +410,15 @@ public final class Shards {
      * @since 0.9
      */
     public CompletableFuture<ShardStatus> acknowledgeRepair(Duration timeout) {
-        return admin().acknowledgeRepair(timeout);
+        return handOver(admin().acknowledgeRepair(timeout));
+    }
+
+    private CompletableFuture<Result> send(long hash, byte[] request, boolean command, long timeoutMs) {
+        return handOver(router.send(hash, request, command, timeoutMs));
+    }
+
+    private <T extends @Nullable Object> CompletableFuture<T> handOver(CompletableFuture<T> result) {
+        return callbacks == null ? result : Threads.handOver(result, callbacks);
     }
 
     private static long hashOf(byte[] key) {

@@ -1,6 +1,7 @@
 package io.flotilla.shards.format;
 
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -53,6 +54,32 @@ public final class Threads {
     /** As {@link #complete}, with a failure. */
     public static void fail(CompletableFuture<?> future, Throwable failure) {
         leaveTimer(() -> future.completeExceptionally(failure));
+    }
+
+    /** Returns a future that gets the outcome of {@code source} in a task of its own. Cancelling it cancels the source. */
+    public static <T extends @Nullable Object> CompletableFuture<T> handOver(
+            CompletableFuture<T> source, Executor executor) {
+        if (source.isDone()) {
+            return source;
+        }
+        CompletableFuture<T> result = new CompletableFuture<>() {
+            @Override
+            public boolean cancel(boolean mayInterrupt) {
+                boolean isCancelled = super.cancel(mayInterrupt);
+                source.cancel(mayInterrupt);
+                return isCancelled;
+            }
+        };
+        var unused = source.whenComplete((value, failure) -> {
+            Runnable completion =
+                    failure == null ? () -> result.complete(value) : () -> result.completeExceptionally(failure);
+            try {
+                executor.execute(completion);
+            } catch (RuntimeException e) {
+                completion.run(); // no future may stay incomplete
+            }
+        });
+        return result;
     }
 
     private static void leaveTimer(Runnable completion) {
