@@ -2,6 +2,7 @@ package io.flotilla.spring;
 
 import io.flotilla.ClusterClient;
 import io.flotilla.config.ClientConfig;
+import io.flotilla.entities.Entity;
 import io.flotilla.shards.PartitionMachine;
 import io.flotilla.shards.Shards;
 import org.springframework.beans.factory.ObjectProvider;
@@ -14,7 +15,7 @@ import org.springframework.core.io.ResourceLoader;
 
 /** The beans of a client. The start fails if the servers refuse it, but not if they are down. */
 @Configuration(proxyBeanMethods = false)
-@ConditionalOnMissingBean(PartitionMachine.class)
+@ConditionalOnMissingBean({Entity.class, PartitionMachine.class})
 @Lazy(false)
 final class ClientConfiguration {
     @Bean
@@ -30,8 +31,8 @@ final class ClientConfiguration {
     }
 
     @Bean
-    Shards flotillaShards(ClusterClient client) {
-        return Shards.of(client);
+    Shards flotillaShards(ClusterClient client, CallbackThreads callbacks) {
+        return Shards.of(client).withCallbacksOn(callbacks.executor());
     }
 
     @Bean

@@ -1,6 +1,8 @@
 package io.flotilla.spring;
 
 import io.flotilla.ClusterClient;
+import io.flotilla.entities.Entity;
+import io.flotilla.entities.EntityClient;
 import io.flotilla.server.ClusterServer;
 import io.flotilla.shards.EventSink;
 import io.flotilla.shards.KeyAccess;
@@ -18,12 +20,14 @@ import org.springframework.core.io.ResourceLoader;
  * invalid property fails the start. An application that defines its own {@code Shards} bean, or sets {@code
  * flotilla.enabled=false}, gets no beans from here. {@link FlotillaTest} runs the service in memory.
  *
- * <p>With a {@link PartitionMachine} bean, the application is a server, and also has a {@link ClusterServer} bean. All
- * groups share a singleton state machine, on several threads; with the prototype scope, each replica has its own. The
- * server uses an {@link EventSink}, a {@link KeyAccess} and a {@code MeterRegistry} bean, if there is one. Without a
- * state machine, the application is a client, and also has a {@link ClusterClient} bean.
+ * <p>With {@link Entity} beans or a {@link PartitionMachine} bean, the application is a server, and also has a {@link
+ * ClusterServer} bean. All groups share a singleton state machine, on several threads; with the prototype scope, each
+ * replica has its own. The server uses an {@link EventSink}, a {@link KeyAccess} and a {@code MeterRegistry} bean, if
+ * there is one. Any other application is a client, and also has a {@link ClusterClient} bean. Both can inject an {@link
+ * EntityClient} of any entity.
  *
- * <p>Futures complete on threads of the starter, so a callback never runs on an apply thread or an event loop.
+ * <p>Each future of the {@code Shards} bean completes in a task of its own, on 64 threads of the starter. So a callback
+ * never runs on an apply thread or an event loop.
  *
  * <p>The context owns the server or client. It closes it after the web server has stopped, and after the beans that
  * depend on it.
@@ -33,7 +37,8 @@ import org.springframework.core.io.ResourceLoader;
 @AutoConfiguration
 @ConditionalOnMissingBean(Shards.class)
 @Conditional(Switches.OnStarter.class)
-@Import({ServerConfiguration.class, ClientConfiguration.class, Boot3Health.class, Boot4Health.class})
+@Import({ServerConfiguration.class, ClientConfiguration.class, EntityClients.class, Boot3Health.class, Boot4Health.class
+})
 public final class FlotillaAutoConfiguration {
     private FlotillaAutoConfiguration() {}
 

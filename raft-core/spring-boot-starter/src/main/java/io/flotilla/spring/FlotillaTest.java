@@ -14,20 +14,20 @@ import org.springframework.context.annotation.Import;
 import org.springframework.core.annotation.AliasFor;
 
 /**
- * A {@link SpringBootTest} whose {@link Shards} bean runs the {@link PartitionMachine} bean in memory. Flotilla opens
- * no directory and no port, and reads only its switches and {@code flotilla.application.version}. The context also has
- * a {@link TestClock} and an {@link InMemoryShards} bean.
+ * A {@link SpringBootTest} whose {@link Shards} bean runs the entity beans, or the {@link PartitionMachine} bean, in
+ * memory. Flotilla opens no directory and no port, and reads only its switches and {@code
+ * flotilla.application.version}. The context also has a {@link TestClock} and an {@link InMemoryShards} bean.
  *
  * <pre>{@code
  * @FlotillaTest
  * class OrdersTest {
- *     @Autowired Shards shards;
+ *     @Autowired EntityClient<Order> orders;
  *     @Autowired TestClock clock;
  * }
  * }</pre>
  *
  * <p>Each context has its own service, which starts empty. Spring reuses a context for tests with the same
- * configuration, unless they have {@code DirtiesContext}. The test of a client needs a state machine bean too.
+ * configuration, unless they have {@code DirtiesContext}. The test of a client needs the beans of its service too.
  *
  * @since 0.10
  */

@@ -2,8 +2,8 @@ package io.flotilla.spring;
 
 import io.flotilla.shards.EventSink;
 import io.flotilla.shards.InMemoryShards;
-import io.flotilla.shards.PartitionMachine;
 import io.flotilla.shards.Shards;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -16,11 +16,12 @@ import org.springframework.core.io.ResourceLoader;
  * indicators, because Actuator refuses a health group that names a missing one.
  */
 @Configuration(proxyBeanMethods = false)
-@Import({Boot3Health.class, Boot4Health.class})
+@Import({EntityClients.class, Boot3Health.class, Boot4Health.class})
 final class InMemoryConfiguration {
     @Bean
-    InMemoryShards flotillaInMemoryShards(PartitionMachine machine, Environment environment, ResourceLoader resources) {
-        InMemoryShards memory = InMemoryShards.of(machine);
+    InMemoryShards flotillaInMemoryShards(
+            ListableBeanFactory beans, Environment environment, ResourceLoader resources) {
+        InMemoryShards memory = InMemoryShards.of(ServiceBeans.of(beans));
         memory.setApplicationVersion(
                 FlotillaProperties.ofTest(environment, resources).applicationVersion());
         return memory;

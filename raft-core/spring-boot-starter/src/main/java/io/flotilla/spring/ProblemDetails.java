@@ -51,7 +51,8 @@ final class ProblemDetails {
             return 403;
         } else if (error instanceof FlotillaException.PayloadTooBig) {
             return 413;
-        } else if (error instanceof FlotillaException.MembershipChanged
+        } else if (error instanceof FlotillaException.Rejected
+                || error instanceof FlotillaException.MembershipChanged
                 || error instanceof FlotillaException.ConfigChanged) {
             return 409;
         } else if (!isTemporary(error) || error.outcome() == Outcome.APPLIED) {
@@ -61,6 +62,7 @@ final class ProblemDetails {
         return error.outcome() == Outcome.NOT_APPLIED ? 503 : 504;
     }
 
+    /** {@code Unsupported} is temporary, because it ends with the rolling upgrade that causes it. */
     private static boolean isTemporary(FlotillaException error) {
         return error instanceof FlotillaException.Busy
                 || error instanceof FlotillaException.DeadlineExceeded
@@ -90,6 +92,9 @@ final class ProblemDetails {
         ProblemDetail problem = ProblemDetail.forStatusAndDetail(HttpStatusCode.valueOf(status), detail);
         problem.setProperty("error", error.getClass().getSimpleName());
         problem.setProperty("outcome", outcome.name());
+        if (error instanceof FlotillaException.Rejected rejection) {
+            problem.setProperty("code", rejection.code());
+        }
         ResponseEntity.BodyBuilder answer = ResponseEntity.status(status);
         return (status == 503 ? answer.header(HttpHeaders.RETRY_AFTER, "1") : answer).body(problem);
     }

@@ -5,17 +5,16 @@ import io.flotilla.server.ClusterServer;
 import io.flotilla.server.ServerSettings;
 import io.flotilla.shards.EventSink;
 import io.flotilla.shards.KeyAccess;
-import io.flotilla.shards.PartitionMachine;
 import io.flotilla.shards.ShardServer;
 import io.flotilla.shards.ShardService;
 import io.flotilla.shards.Shards;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.concurrent.CountDownLatch;
-import java.util.function.Supplier;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
@@ -26,7 +25,7 @@ import org.springframework.core.io.ResourceLoader;
  * their creation to their destruction. Spring destroys beans only after all phases, and so after the last HTTP request.
  */
 @Configuration(proxyBeanMethods = false)
-@ConditionalOnBean(PartitionMachine.class)
+@Conditional(ServiceBeans.Exist.class)
 @Lazy(false)
 final class ServerConfiguration {
     private final FlotillaProperties properties;
@@ -46,15 +45,15 @@ final class ServerConfiguration {
     @Bean
     ShardService flotillaService(
             RocksDbStores stores,
-            ObjectProvider<PartitionMachine> machines,
+            ListableBeanFactory beans,
             ObjectProvider<EventSink> sink,
             ObjectProvider<FlotillaCustomizer> customizers) {
-        ShardService.Builder service = ShardService.builder(stores, supplierOf(machines))
+        ShardService.Builder service = ShardService.builder(stores, ServiceBeans.of(beans))
                 .groups(properties.groups())
                 .applicationVersion(properties.applicationVersion());
         sink.ifAvailable(service::sink);
         customizers.orderedStream().forEach(each -> each.customizeService(service));
-        ShardService built = service.build();
+        ShardService built = properties.explaining(service::build);
         var unused = built.pauseEvents(); // until the EventLifecycle starts
         return built;
     }
@@ -81,8 +80,8 @@ final class ServerConfiguration {
 
     /** @param started makes Spring start the server before this bean's users, and close it after them */
     @Bean
-    Shards flotillaShards(ShardService service, ClusterServer started) {
-        return service.shards();
+    Shards flotillaShards(ShardService service, ClusterServer started, CallbackThreads callbacks) {
+        return service.shards().withCallbacksOn(callbacks.executor());
     }
 
     @Bean
@@ -106,11 +105,5 @@ final class ServerConfiguration {
         thread.setDaemon(false);
         thread.start();
         return closed::countDown;
-    }
-
-    /** Resolves a singleton now, because a replica can also start while the context closes and resolves nothing. */
-    private static Supplier<PartitionMachine> supplierOf(ObjectProvider<PartitionMachine> machines) {
-        PartitionMachine first = machines.getObject();
-        return first == machines.getObject() ? () -> first : machines::getObject;
     }
 }

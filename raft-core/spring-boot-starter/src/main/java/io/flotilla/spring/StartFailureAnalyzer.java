@@ -8,7 +8,7 @@ import org.springframework.boot.diagnostics.FailureAnalysis;
 final class StartFailureAnalyzer extends AbstractFailureAnalyzer<StartFailure> {
     @Override
     protected FailureAnalysis analyze(Throwable root, StartFailure failure) {
-        String action = "Correct the configuration of Flotilla as described above."
+        String action = "Correct the properties or beans of Flotilla as described above."
                 + (failure.getCause() instanceof FlotillaException.BadDirectory
                         ? " A test needs no directory if it has the annotation @FlotillaTest."
                         : "");

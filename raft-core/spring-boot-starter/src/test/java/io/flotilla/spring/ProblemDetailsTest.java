@@ -93,6 +93,9 @@ class ProblemDetailsTest {
                 Arguments.of(new FlotillaException.PermissionDenied("reason"), 403, "NOT_APPLIED"),
                 Arguments.of(
                         new FlotillaException.MembershipChanged(Outcome.NOT_APPLIED, "reason"), 409, "NOT_APPLIED"),
+                Arguments.of(new FlotillaException.Rejected("sold-out", "reason"), 409, "NOT_APPLIED"),
+                Arguments.of(new FlotillaException.CallFailed("reason"), 500, "NOT_APPLIED"),
+                Arguments.of(new FlotillaException.Unsupported("reason"), 503, "NOT_APPLIED"),
                 Arguments.of(new FlotillaException.PayloadTooBig("reason"), 413, "NOT_APPLIED"),
                 Arguments.of(new FlotillaException.RequestIdReused("reason"), 422, "NOT_APPLIED"),
                 Arguments.of(FlotillaException.LookupFailed.remote("reason"), 500, "NOT_APPLIED"),
@@ -122,6 +125,13 @@ class ProblemDetailsTest {
                     .contains("\"error\":\"" + error.getClass().getSimpleName(), "\"outcome\":\"" + outcome);
             assertThat(response.getContentAsString().contains("reason")).isEqualTo(status < 500);
         }
+    }
+
+    @Test
+    void rejectionHasItsCode() throws Exception {
+        routes.error = new FlotillaException.Rejected("sold-out", "reason");
+
+        assertThat(call("/joined").getContentAsString()).contains("\"code\":\"sold-out\"");
     }
 
     @Test

@@ -9,6 +9,11 @@ import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupCodec;
 import io.flotilla.config.ClientConfig;
+import io.flotilla.entities.Command;
+import io.flotilla.entities.Context;
+import io.flotilla.entities.Entity;
+import io.flotilla.entities.EntityClient;
+import io.flotilla.entities.Kind;
 import io.flotilla.json.JsonCodecs;
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.rocksdb.WriteView;
@@ -43,6 +48,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.BeanCreationException;
 import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.annotation.Value;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.actuate.health.HealthIndicator;
@@ -330,6 +336,94 @@ class StarterTest {
                 }
             }
         }
+    }
+
+    @Test
+    void blockedCallbackDelaysNoOtherResultOfItsBatch(@TempDir Path directory) {
+        Gated machine = new Gated();
+        byte[] key = {1};
+        int calls = 20;
+        try (var server = startServer(
+                        directory, beans -> beans.registerBean(Gated.class, () -> machine), "flotilla.enabled=true");
+                var client = start(beans -> {}, "flotilla.seeds=" + addressOf(server))) {
+            for (Shards shards : List.of(server.getBean(Shards.class), client.getBean(Shards.class))) {
+                shards.propose(key, key, TIMEOUT).join();
+                AtomicInteger blocked = new AtomicInteger();
+                CompletableFuture<Boolean> released = new CompletableFuture<>();
+                synchronized (machine) {
+                    for (int i = 0; i < calls; i++) {
+                        var unused = shards.propose(key, key, TIMEOUT).thenRun(() -> {
+                            blocked.incrementAndGet();
+                            released.join();
+                        });
+                    }
+                }
+                try {
+                    await().atMost(TIMEOUT).until(() -> blocked.get() == calls);
+                } finally {
+                    released.complete(true);
+                }
+            }
+        }
+    }
+
+    @Kind("greeter")
+    static final class Greeter extends Entity<Greeter.State> {
+        record State(int greetings) {}
+
+        record Greet(String name) implements Command<String> {}
+
+        private final String word;
+
+        Greeter(@Value("${greeter.word:hello}") String word) {
+            this.word = word;
+        }
+
+        String on(Greet greet, Context<State> greeter) {
+            return word + " " + greet.name() + " "
+                    + greeter.set(new State(greeter.state().greetings() + 1)).greetings();
+        }
+    }
+
+    record Caller(EntityClient<Greeter> greeters) {
+        String greet() {
+            return greeters.call("door", new Greeter.Greet("ada")).join();
+        }
+    }
+
+    @Test
+    void entityBeansMakeAServerAndBothSidesInjectAClient(@TempDir Path directory) {
+        Consumer<GenericApplicationContext> caller = beans -> beans.registerBean(Caller.class);
+        try (var server = startServer(
+                        directory, caller.andThen(beans -> beans.registerBean(Greeter.class)), "greeter.word=hi");
+                var client = start(caller, "flotilla.seeds=" + addressOf(server))) {
+            assertThat(server.getBean(Caller.class).greet()).isEqualTo("hi ada 1");
+            assertThat(client.getBean(Caller.class).greet()).isEqualTo("hi ada 2");
+        }
+    }
+
+    static final class Nameless extends Entity<Greeter.State> {}
+
+    record VagueCaller(EntityClient<?> any) {}
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void wrongBeansFailTheStartInAFewLines(@TempDir Path directory, CapturedOutput output) {
+        Consumer<GenericApplicationContext> greeter = beans -> beans.registerBean("greeter", Greeter.class);
+        for (Class<?> other : List.of(Echo.class, Nameless.class)) {
+            assertThatThrownBy(() -> startServer(
+                            directory, greeter.andThen(beans -> beans.registerBean("other", other)), "greeter.word=hi"))
+                    .isInstanceOf(BeanCreationException.class);
+        }
+        assertThatThrownBy(
+                        () -> start(beans -> beans.registerBean(VagueCaller.class), "flotilla.seeds=127.0.0.1:26110"))
+                .isInstanceOf(BeanCreationException.class);
+
+        assertThat(output.getAll())
+                .contains("the Entity beans [greeter] and the PartitionMachine beans [other]")
+                .contains("Nameless has no stable name", "names no entity")
+                .doesNotContain("\tat ");
+        assertThat(directory).isEmptyDirectory();
     }
 
     @Test
