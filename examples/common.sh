@@ -38,7 +38,7 @@ use_example() {
   use_module "examples/$name" "$description" examples/infrastructure "${@/#/examples/}"
 }
 
-use_benchmark() { use_example benchmark "the benchmark" ondisk orders documents; }
+use_benchmark() { use_example benchmark "the benchmark" ondisk orders compatibility/orders documents; }
 
 # use_module PATH DESCRIPTION [OTHER ...]: builds the module at PATH if it, the library or the OTHER paths have changed.
 # Sets $module and $classpath.

@@ -30,6 +30,7 @@
     <module>benchmark</module>
     <module>chaos</module>
     <module>compatibility</module>
+    <module>compatibility/orders</module>
   </modules>
   <dependencies>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-core</artifactId></dependency>

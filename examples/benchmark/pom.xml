@@ -25,6 +25,10 @@
       <groupId>io.flotilla</groupId><artifactId>flotilla-example-orders</artifactId><version>${project.version}</version>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
+    <dependency>
+      <groupId>io.flotilla</groupId><artifactId>flotilla-compatibility-orders</artifactId><version>${project.version}</version>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-json</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-documents</artifactId><version>${project.version}</version></dependency>
     <!-- The small benchmarks: protocol step and save path. -->

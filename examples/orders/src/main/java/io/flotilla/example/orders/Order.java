@@ -3,14 +3,17 @@ package io.flotilla.example.orders;
 import io.flotilla.FlotillaException.Rejected;
 import io.flotilla.entities.Command;
 import io.flotilla.entities.Context;
+import io.flotilla.entities.EmittedEvent;
 import io.flotilla.entities.Entity;
 import io.flotilla.entities.Event;
 import io.flotilla.entities.Kind;
 import io.flotilla.entities.Message;
 import io.flotilla.entities.Query;
 import io.flotilla.entities.View;
+import io.flotilla.shards.EventSink;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -78,6 +81,12 @@ public class Order extends Entity<Order.State> {
     @Nullable
     State on(Get get, View<State> order) {
         return order.exists() ? order.state() : null;
+    }
+
+    /** Passes each event on, as a line of text. */
+    public static EventSink sink(Consumer<String> feed) {
+        return EmittedEvent.sink(
+                event -> event.as(State.class).ifPresent(state -> feed.accept(event.entityId() + " " + state.status)));
     }
 
     private static State publish(State state, Context<State> order) {

@@ -6,21 +6,23 @@ import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
 
 /** One server. It prints the feed of the orders whose groups it leads. */
 @SpringBootApplication
+@Import(Stock.class)
 public class OrdersApplication {
     public static void main(String[] args) {
         SpringApplication.run(OrdersApplication.class, args);
     }
 
     @Bean
-    Orders orders(@Value("${orders.time-to-pay:30m}") Duration timeToPay) {
-        return new Orders(timeToPay, Model.CODEC);
+    Order order(@Value("${orders.time-to-pay:30m}") Duration timeToPay) {
+        return new Order(timeToPay);
     }
 
     @Bean
     EventSink feed() {
-        return Orders.sink(System.out::println);
+        return Order.sink(System.out::println);
     }
 }

@@ -1,27 +1,29 @@
 package io.flotilla.example.orders;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.flotilla.example.orders.Model.AddStock;
-import io.flotilla.example.orders.Model.Get;
-import io.flotilla.example.orders.Model.Pay;
-import io.flotilla.example.orders.Model.Place;
-import io.flotilla.example.orders.Model.State;
-import io.flotilla.example.orders.Model.Status;
-import io.flotilla.shards.Event;
+import io.flotilla.FlotillaException.Rejected;
+import io.flotilla.entities.Command;
+import io.flotilla.entities.Entities;
+import io.flotilla.entities.EntityClient;
+import io.flotilla.example.orders.Order.Get;
+import io.flotilla.example.orders.Order.Pay;
+import io.flotilla.example.orders.Order.Place;
+import io.flotilla.example.orders.Order.State;
+import io.flotilla.example.orders.Order.Status;
 import io.flotilla.shards.InMemoryShards;
 import io.flotilla.shards.MatchPage;
 import io.flotilla.shards.ShardService;
 import io.flotilla.shards.Shards;
-import io.flotilla.shards.TypedShards;
+import io.flotilla.shards.testkit.EntitySchema;
 import io.flotilla.shards.testkit.LocalCluster;
 import io.flotilla.shards.testkit.ShardSimulation;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -31,40 +33,33 @@ import org.junit.jupiter.api.Test;
 
 class OrdersTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final Entities SHOP = Entities.of(new Order(Duration.ofMinutes(30)), new Stock());
 
     @Test
     void unpaidOrderExpiresAndReturnsItsStock() {
-        var memory = InMemoryShards.of(new Orders());
-        var orders = TypedShards.of(memory.shards(), Model.CODEC);
-        orders.propose("stock/tea", new AddStock(10), TIMEOUT).join();
-        orders.propose("order-1", new Place("ada", "tea", 2), TIMEOUT).join();
-        orders.propose("order-2", new Place("ada", "tea", 3), TIMEOUT).join();
-        orders.propose("order-2", new Pay(), TIMEOUT).join();
+        var memory = InMemoryShards.of(SHOP);
+        var orders = EntityClient.of(memory.shards(), Order.class);
+        var stocks = EntityClient.of(memory.shards(), Stock.class);
+        stocks.call("tea", new Stock.Add(10)).join();
+        orders.call("order-1", new Place("ada", "tea", 2)).join();
+        orders.call("order-2", new Place("ada", "tea", 3)).join();
+        orders.call("order-2", new Pay()).join();
 
         memory.advance(Duration.ofMinutes(30));
         memory.deliverMessages();
         List<String> feed = new ArrayList<>();
-        memory.deliverTo(Orders.sink(feed::add));
+        memory.deliverTo(Order.sink(feed::add));
 
         assertThat(feed).containsExactly("order-1 UNPAID", "order-2 UNPAID", "order-2 PAID", "order-1 EXPIRED");
-        assertThat(orders.read("stock/tea", new Get(), TIMEOUT).join()).returns(7L, State::quantity);
+        assertThat(stocks.query("tea", new Stock.Get()).join().quantity()).isEqualTo(7);
+        assertThatThrownBy(orders.call("order-1", new Pay())::join)
+                .hasCauseInstanceOf(Rejected.class)
+                .hasMessageContaining("not-payable");
     }
 
     @Test
-    void readModelRefusesALateEvent() throws Exception {
-        var memory = InMemoryShards.of(new Orders());
-        var orders = TypedShards.of(memory.shards(), Model.CODEC);
-        orders.propose("order-1", new Place("ada", "tea", 2), TIMEOUT).join();
-        orders.propose("order-1", new Pay(), TIMEOUT).join();
-        List<Event> events = memory.takeEvents();
-        Map<String, Event> newest = new HashMap<>();
-
-        for (Event event : List.of(events.get(0), events.get(1), events.get(0))) {
-            newest.merge(
-                    event.keyText(), event, (old, next) -> next.position().isCoveredBy(old.position()) ? old : next);
-        }
-
-        assertThat(newest.values()).containsExactly(events.get(1));
+    void buildReadsTheDataOfEarlierBuilds() {
+        EntitySchema.check(SHOP, Path.of("entities.schema"));
     }
 
     @Test
@@ -73,25 +68,20 @@ class OrdersTest {
         Set<String> feed = ConcurrentHashMap.newKeySet();
         try (var cluster = LocalCluster.start(
                 3,
-                stores -> ShardService.builder(stores, Orders::new)
-                        .sink(Orders.sink(feed::add))
+                stores -> ShardService.builder(stores, SHOP)
+                        .sink(Order.sink(feed::add))
                         .build())) {
-            var orders = TypedShards.of(cluster.shards(), Model.CODEC);
+            var orders = EntityClient.of(cluster.shards(), Order.class).withTimeout(TIMEOUT);
+            var stocks = EntityClient.of(cluster.shards(), Stock.class).withTimeout(TIMEOUT);
             placeTwenty(orders);
             cluster.shards().resize(3, TIMEOUT).join();
             cluster.stop("s1");
             placeTwenty(orders); // repeats the requests
 
-            MatchPage<State> page =
-                    orders.find("ada", new Get(), null, 100, TIMEOUT).join();
-            assertThat(page.matches())
-                    .hasSize(10)
-                    .allMatch(match -> "ada".equals(match.answer().customer()));
+            assertThat(orders.search("ada", Get.class).stream(new Get())).hasSize(10);
             await().atMost(TIMEOUT).untilAsserted(() -> {
                 assertThat(feed).hasSize(20);
-                assertThat(orders.read("stock/tea", new Get(), TIMEOUT).join())
-                        .isNotNull()
-                        .returns(-20L, State::quantity);
+                assertThat(stocks.query("tea", new Stock.Get()).join()).isEqualTo(new Stock.State(-20));
             });
         }
     }
@@ -100,8 +90,8 @@ class OrdersTest {
     @Tag("long")
     @Tag("virtual")
     void stockMatchesThePaidOrdersAfterCrashesAndResizes() {
-        var summary = ShardSimulation.of(Orders::new, OrdersTest::placeOrPay)
-                .sink(Orders.sink(line -> {}))
+        var summary = ShardSimulation.of(SHOP, OrdersTest::placeOrPay)
+                .sink(Order.sink(line -> {}))
                 .idleFor(Duration.ofMinutes(31))
                 .check(OrdersTest::checkStock)
                 .run(1);
@@ -109,34 +99,35 @@ class OrdersTest {
         assertThat(summary.timers()).isPositive();
     }
 
-    private static void placeTwenty(TypedShards<Model.Command, Get, State> orders) {
+    private static void placeTwenty(EntityClient<Order> orders) {
         for (int i = 0; i < 20; i++) {
             Place place = new Place(i % 2 == 0 ? "ada" : "bob", "tea", 1);
-            assertThat(orders.propose("order-" + i, "request-" + i, place, TIMEOUT)
-                            .join())
-                    .returns(Status.UNPAID, State::status);
+            State order = orders.call("order-" + i, "request-" + i, place).join();
+            assertThat(order.status()).isEqualTo(Status.UNPAID);
         }
     }
 
     private static CompletableFuture<State> placeOrPay(Shards shards, RandomGenerator random) {
-        var command = random.nextInt(4) == 0 ? new Pay() : new Place("ada", "tea", 1 + random.nextInt(5));
-        return TypedShards.of(shards, Model.CODEC).propose("order-" + random.nextInt(500), command, TIMEOUT);
+        Command<State> command = random.nextInt(4) == 0 ? new Pay() : new Place("ada", "tea", 1 + random.nextInt(5));
+        return EntityClient.of(shards, Order.class).call("order-" + random.nextInt(500), command);
     }
 
     private static CompletableFuture<?> checkStock(Shards shards) {
-        return TypedShards.of(shards, Model.CODEC)
-                .find(null, new Get(), null, 1_000, TIMEOUT)
-                .thenAccept(page -> {
-                    List<State> all =
-                            page.matches().stream().map(MatchPage.Match::answer).toList();
-                    assertThat(page.next()).isNull();
-                    assertThat(all).extracting(State::status).containsOnly(Status.PAID, Status.EXPIRED, Status.STOCK);
-                    assertThat(all.stream()
-                                    .filter(each -> each.status() != Status.EXPIRED)
-                                    .mapToLong(State::quantity)
-                                    .sum())
-                            .as("the paid quantities and the stock")
-                            .isZero();
-                });
+        var orders = EntityClient.of(shards, Order.class)
+                .search("ada", Get.class)
+                .limit(1_000)
+                .run(new Get());
+        var tea = EntityClient.of(shards, Stock.class).query("tea", new Stock.Get());
+        return orders.thenAcceptBoth(tea, (page, stock) -> {
+            List<State> all =
+                    page.matches().stream().map(MatchPage.Match::answer).toList();
+            long sold = all.stream()
+                    .filter(order -> order.status() == Status.PAID)
+                    .mapToLong(State::quantity)
+                    .sum();
+            assertThat(page.next()).isNull();
+            assertThat(all).extracting(State::status).containsOnly(Status.PAID, Status.EXPIRED);
+            assertThat(stock.quantity()).isEqualTo(-sold);
+        });
     }
 }

@@ -38,7 +38,9 @@ class RoutesTest {
         assertThat(first).startsWith("200").contains("\"placed\":\"2020-01-01T");
         assertThat(post("/orders/once", "k1", order("ada", 2))).isEqualTo(first);
         assertThat(post("/orders/once", "k1", order("ada", 3))).startsWith("422");
-        assertThat(post("/orders/once", "k2", order("ada", 2))).startsWith("409");
+        assertThat(post("/orders/once", "k2", order("ada", 2)))
+                .isEqualTo(
+                        "409 {\"status\":\"REJECTED\",\"customer\":null,\"item\":null,\"quantity\":0,\"placed\":null}");
         assertThat(post("/orders/once/payment", "k3", "")).startsWith("200");
         assertThat(get("/orders/once")).contains("\"PAID\"");
     }
@@ -48,7 +50,9 @@ class RoutesTest {
         post("/stock/jam", "k", "{\"quantity\":5}");
         post("/stock/jam", "k", "{\"quantity\":5}");
 
-        assertThat(get("/stock/jam")).contains("\"quantity\":5");
+        assertThat(get("/stock/jam"))
+                .isEqualTo("200 {\"status\":\"STOCK\",\"customer\":null,\"item\":null,\"quantity\":5,\"placed\":null}");
+        assertThat(get("/export")).contains("{\"id\":\"stock/jam\",\"state\":{\"quantity\":5,\"status\":\"STOCK\"}}\n");
         assertThat(get("/stock/none")).startsWith("404");
     }
 
@@ -70,9 +74,9 @@ class RoutesTest {
 
     @Test
     void loadCanBeRepeatedAndIsExported() throws Exception {
-        String lines = line("i1") + line("i2") + line("");
+        String lines = line("i1") + "\n" + line("i2") + "\n\n" + line("");
 
-        assertThat(post("/import", "k", lines)).contains("\"placed\":2,\"rejected\":0", "a routing key");
+        assertThat(post("/import", "k", lines)).contains("\"placed\":2,\"rejected\":0", "must not be empty (line 6)");
         assertThat(post("/import", "k", lines)).contains("\"placed\":2,\"rejected\":0");
         assertThat(post("/import", "other", lines)).contains("\"placed\":0,\"rejected\":2");
         assertThat(get("/export").substring(4).lines())
@@ -93,6 +97,19 @@ class RoutesTest {
                 .startsWith("400")
                 .contains("/order/size");
         assertThat(get("/orders/bad")).startsWith("404");
+    }
+
+    @Test
+    void fractionIsRefusedAndAnImportNamesItsLine() throws Exception {
+        assertThat(post("/stock/half", "k", "{\"quantity\":1.5}"))
+                .startsWith("400")
+                .contains("1.5");
+        assertThat(post("/orders/half", "k", order("eve", 1).replace("1}", "1.5}")))
+                .startsWith("400");
+        assertThat(post("/import", "k", "\n\n" + line("half").replace("1}", "1.5}")))
+                .startsWith("400")
+                .contains("line 3: ", "/order/quantity");
+        assertThat(get("/orders/half")).startsWith("404");
     }
 
     private static String order(String customer, int quantity) {

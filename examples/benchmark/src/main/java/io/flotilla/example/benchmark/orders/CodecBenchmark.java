@@ -7,11 +7,11 @@ import static io.flotilla.example.benchmark.orders.Load.TIMEOUT;
 import static io.flotilla.example.benchmark.orders.Load.within;
 
 import io.flotilla.GroupCodec;
-import io.flotilla.example.orders.Model;
-import io.flotilla.example.orders.Model.Command;
-import io.flotilla.example.orders.Model.Get;
-import io.flotilla.example.orders.Model.Place;
-import io.flotilla.example.orders.Model.State;
+import io.flotilla.compatibility.orders.Model;
+import io.flotilla.compatibility.orders.Model.Command;
+import io.flotilla.compatibility.orders.Model.Get;
+import io.flotilla.compatibility.orders.Model.Place;
+import io.flotilla.compatibility.orders.Model.State;
 import io.flotilla.shards.TypedShards;
 import java.util.Arrays;
 import java.util.Locale;

@@ -1,7 +1,7 @@
 package io.flotilla.example.benchmark.orders;
 
-import io.flotilla.example.orders.Model;
-import io.flotilla.example.orders.Orders;
+import io.flotilla.compatibility.orders.Model;
+import io.flotilla.compatibility.orders.Orders;
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.rocksdb.RocksDbStores;
 import io.flotilla.rocksdb.WriteView;

@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
+import io.flotilla.compatibility.orders.Model;
+import io.flotilla.compatibility.orders.Orders;
 import io.flotilla.entities.EntityClient;
 import io.flotilla.example.infrastructure.Servers;
-import io.flotilla.example.orders.Model;
 import io.flotilla.example.orders.Order;
-import io.flotilla.example.orders.Orders;
 import io.flotilla.example.orders.Stock;
 import io.flotilla.shards.TypedShards;
 import java.io.IOException;

@@ -2,15 +2,15 @@ package io.flotilla.example.benchmark.orders;
 
 import io.flotilla.ClientAccess;
 import io.flotilla.NodeHost;
+import io.flotilla.compatibility.orders.Model;
+import io.flotilla.compatibility.orders.Orders;
 import io.flotilla.entities.Command;
 import io.flotilla.entities.Context;
 import io.flotilla.entities.EmittedEvent;
 import io.flotilla.entities.Entities;
 import io.flotilla.entities.Entity;
 import io.flotilla.entities.Kind;
-import io.flotilla.example.orders.Model;
 import io.flotilla.example.orders.Order;
-import io.flotilla.example.orders.Orders;
 import io.flotilla.example.orders.Stock;
 import io.flotilla.rocksdb.RocksDbStores;
 import io.flotilla.server.ServerSettings;

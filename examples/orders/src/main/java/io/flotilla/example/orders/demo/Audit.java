@@ -1,10 +1,10 @@
 package io.flotilla.example.orders.demo;
 
 import io.flotilla.example.infrastructure.Feed;
-import io.flotilla.example.orders.Model.Place;
-import io.flotilla.example.orders.Model.State;
-import io.flotilla.example.orders.Model.Status;
-import io.flotilla.example.orders.demo.Customers.Order;
+import io.flotilla.example.orders.Order.Place;
+import io.flotilla.example.orders.Order.State;
+import io.flotilla.example.orders.Order.Status;
+import io.flotilla.example.orders.demo.Customers.Purchase;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,7 +23,7 @@ record Audit(int orders, long paid, long wrongOrders, long wrongEvents, long ear
      * @param found the state of each order that a search has found
      * @param stock it began at 0
      */
-    static Audit of(List<Order> orders, Map<String, State> found, List<Feed.Delivery> feed, long stock) {
+    static Audit of(List<Purchase> orders, Map<String, State> found, List<Feed.Delivery> feed, long stock) {
         Map<String, Map<Status, Long>> firstDeliveries = new HashMap<>();
         for (Feed.Delivery delivery : feed) {
             String[] words = delivery.text().split(" ", -1);
@@ -35,7 +35,7 @@ record Audit(int orders, long paid, long wrongOrders, long wrongEvents, long ear
         long wrongEvents = 0;
         long earlyTimers = 0;
         long sold = 0;
-        for (Order order : orders) {
+        for (Purchase order : orders) {
             Status end = order.paid() ? Status.PAID : Status.EXPIRED;
             Place place = order.place();
             State expected = new State(
@@ -53,7 +53,7 @@ record Audit(int orders, long paid, long wrongOrders, long wrongEvents, long ear
         }
         return new Audit(
                 orders.size(),
-                orders.stream().filter(Order::paid).count(),
+                orders.stream().filter(Purchase::paid).count(),
                 wrongOrders,
                 wrongEvents,
                 earlyTimers,

@@ -1,13 +1,13 @@
 package io.flotilla.example.orders.demo;
 
+import io.flotilla.FlotillaException;
+import io.flotilla.entities.EntityClient;
 import io.flotilla.example.infrastructure.Hosts;
-import io.flotilla.example.orders.Model.Command;
-import io.flotilla.example.orders.Model.Get;
-import io.flotilla.example.orders.Model.Pay;
-import io.flotilla.example.orders.Model.Place;
-import io.flotilla.example.orders.Model.State;
-import io.flotilla.example.orders.Model.Status;
-import io.flotilla.shards.TypedShards;
+import io.flotilla.example.orders.Order;
+import io.flotilla.example.orders.Order.Pay;
+import io.flotilla.example.orders.Order.Place;
+import io.flotilla.example.orders.Order.State;
+import io.flotilla.example.orders.Order.Status;
 import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
@@ -31,17 +31,17 @@ final class Customers {
      * @param placed the answer to that command
      * @param paid whether a payment was accepted. One can come too late
      */
-    record Order(String key, Place place, long startNs, State placed, boolean paid) {}
+    record Purchase(String key, Place place, long startNs, State placed, boolean paid) {}
 
-    private final TypedShards<Command, Get, State> service;
-    private final Queue<Order> orders = new ConcurrentLinkedQueue<>();
+    private final EntityClient<Order> service;
+    private final Queue<Purchase> orders = new ConcurrentLinkedQueue<>();
     private final AtomicInteger next = new AtomicInteger();
     private final List<CompletableFuture<?>> running;
     private volatile boolean stopped;
 
     /** Starts ordering. */
-    Customers(TypedShards<Command, Get, State> service) {
-        this.service = service;
+    Customers(EntityClient<Order> service) {
+        this.service = service.withTimeout(ATTEMPT);
         this.running = IntStream.range(0, THREADS)
                 .<CompletableFuture<?>>mapToObj(
                         i -> CompletableFuture.runAsync(this::keepOrdering, Customers::onDaemon))
@@ -60,7 +60,7 @@ final class Customers {
     }
 
     /** Returns all orders, once their calls have ended. */
-    List<Order> stop() {
+    List<Purchase> stop() {
         stopped = true;
         running.forEach(CompletableFuture::join);
         return List.copyOf(orders);
@@ -72,17 +72,22 @@ final class Customers {
             String key = "order-" + number;
             Place place = new Place(NAMES.get(number % NAMES.size()), ITEM, 1 + number % 4);
             long startNs = System.nanoTime();
-            State placed = send(key, "place", place);
-            boolean paid = number % 3 > 0 && send(key, "pay", new Pay()).status() == Status.PAID;
-            orders.add(new Order(key, place, startNs, placed, paid));
+            // The request id makes it safe to repeat a command after any failure.
+            State placed = Hosts.retry(() -> service.call(key, "place", place).join());
+            boolean paid = number % 3 > 0 && pay(key);
+            orders.add(new Purchase(key, place, startNs, placed, paid));
             LockSupport.parkNanos(PAUSE_NS);
         }
     }
 
-    /** The request id makes it safe to repeat a command after any failure. */
-    private State send(String key, String requestId, Command command) {
-        return Hosts.retry(
-                () -> service.propose(key, requestId, command, ATTEMPT).join());
+    /** Returns false if the order has expired first. */
+    private boolean pay(String key) {
+        return Hosts.retry(() -> service.call(key, "pay", new Pay())
+                .thenApply(order -> order.status() == Status.PAID)
+                .exceptionallyCompose(failure -> failure.getCause() instanceof FlotillaException.Rejected
+                        ? CompletableFuture.completedFuture(false)
+                        : CompletableFuture.failedFuture(failure))
+                .join());
     }
 
     private static void onDaemon(Runnable task) {

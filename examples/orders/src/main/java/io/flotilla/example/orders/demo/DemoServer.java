@@ -2,7 +2,7 @@ package io.flotilla.example.orders.demo;
 
 import io.flotilla.example.infrastructure.Feed;
 import io.flotilla.example.infrastructure.Hosts;
-import io.flotilla.example.orders.Orders;
+import io.flotilla.example.orders.Order;
 import io.flotilla.example.orders.OrdersApplication;
 import io.flotilla.shards.EventSink;
 import java.io.IOException;
@@ -39,7 +39,7 @@ public final class DemoServer {
         }
         SpringApplication application = new SpringApplication(OrdersApplication.class);
         ApplicationContextInitializer<GenericApplicationContext> feedToFile = context -> context.registerBean(
-                EventSink.class, () -> Orders.sink(Feed.beside(settings)::append), bean -> bean.setPrimary(true));
+                EventSink.class, () -> Order.sink(Feed.beside(settings)::append), bean -> bean.setPrimary(true));
         application.addInitializers(feedToFile);
         var context = application.run(properties.toArray(String[]::new));
         Files.writeString(portFile(settings), context.getEnvironment().getRequiredProperty("local.server.port"));

@@ -2,19 +2,18 @@ package io.flotilla.example.orders.demo;
 
 import io.flotilla.ClusterClient;
 import io.flotilla.cli.Flotilla;
+import io.flotilla.entities.EntityClient;
 import io.flotilla.example.infrastructure.Feed;
 import io.flotilla.example.infrastructure.Hosts;
 import io.flotilla.example.infrastructure.Servers;
-import io.flotilla.example.orders.Model;
-import io.flotilla.example.orders.Model.Command;
-import io.flotilla.example.orders.Model.Get;
-import io.flotilla.example.orders.Model.State;
-import io.flotilla.example.orders.Orders;
+import io.flotilla.example.orders.Order;
+import io.flotilla.example.orders.Order.Get;
+import io.flotilla.example.orders.Order.State;
+import io.flotilla.example.orders.Stock;
 import io.flotilla.server.ClusterAdmin;
 import io.flotilla.server.GroupStatus;
 import io.flotilla.shards.ShardStatus;
 import io.flotilla.shards.Shards;
-import io.flotilla.shards.TypedShards;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.Charset;
@@ -36,13 +35,13 @@ public final class OrdersDemo {
     private final Servers servers;
     private final ClusterAdmin admin;
     private final Shards shards;
-    private final TypedShards<Command, Get, State> orders;
+    private final EntityClient<Order> orders;
 
     private OrdersDemo(Servers servers, ClusterClient client) {
         this.servers = servers;
         this.admin = ClusterAdmin.of(client);
         this.shards = Shards.of(client);
-        this.orders = TypedShards.of(shards, Model.CODEC);
+        this.orders = EntityClient.of(shards, Order.class);
     }
 
     /** The argument is an empty directory. Exits with 1 if an order, a timer, an event or the stock is wrong. */
@@ -88,13 +87,14 @@ public final class OrdersDemo {
         servers.start(leader);
         shards.resize(LAST_GROUPS, Hosts.TIMEOUT).join();
         customers.awaitMore(ORDERS_PER_STEP);
-        List<Customers.Order> placed = customers.stop();
+        List<Customers.Purchase> placed = customers.stop();
 
         say(placed.size() + " orders. Waiting until the unpaid ones have expired.");
         Hosts.retry(this::requireNothingPending);
         showStatus();
         say("Checking every order, timer and event.");
-        State stock = orders.read(Orders.STOCK + Customers.ITEM, new Get(), Hosts.TIMEOUT)
+        Stock.State stock = EntityClient.of(shards, Stock.class)
+                .query(Customers.ITEM, new Stock.Get())
                 .join();
         return Audit.of(placed, findAll(), Feed.beside(settings).read(), stock == null ? 0 : stock.quantity());
     }
@@ -121,7 +121,7 @@ public final class OrdersDemo {
     private Map<String, State> findAll() {
         Map<String, State> found = new HashMap<>();
         for (String customer : Customers.NAMES) {
-            try (var matches = orders.search(customer).stream(new Get())) {
+            try (var matches = orders.search(customer, Get.class).stream(new Get())) {
                 matches.filter(match -> customer.equals(match.answer().customer()))
                         .forEach(match -> found.put(match.keyText(), match.answer()));
             }

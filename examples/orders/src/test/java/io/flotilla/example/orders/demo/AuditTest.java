@@ -3,9 +3,9 @@ package io.flotilla.example.orders.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.example.infrastructure.Feed;
-import io.flotilla.example.orders.Model.Place;
-import io.flotilla.example.orders.Model.State;
-import io.flotilla.example.orders.Model.Status;
+import io.flotilla.example.orders.Order.Place;
+import io.flotilla.example.orders.Order.State;
+import io.flotilla.example.orders.Order.Status;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 /** Shows that each check of the demo can fail. */
 class AuditTest {
     private static final long LATE_NS = DemoServer.TIME_TO_PAY.toNanos();
-    private static final List<Customers.Order> UNPAID = List.of(new Customers.Order(
+    private static final List<Customers.Purchase> UNPAID = List.of(new Customers.Purchase(
             "k", new Place("ada", "tea", 2), 0, new State(Status.UNPAID, "ada", "tea", 2, Instant.EPOCH), false));
     private static final Map<String, State> EXPIRED =
             Map.of("k", new State(Status.EXPIRED, "ada", "tea", 2, Instant.EPOCH));

@@ -1,4 +1,4 @@
-package io.flotilla.example.orders;
+package io.flotilla.compatibility.orders;
 
 import io.flotilla.GroupCodec;
 import io.flotilla.json.JsonCodec;

@@ -1,14 +1,14 @@
-package io.flotilla.example.orders;
+package io.flotilla.compatibility.orders;
 
 import io.flotilla.Codec;
 import io.flotilla.GroupCodec;
-import io.flotilla.example.orders.Model.AddStock;
-import io.flotilla.example.orders.Model.Command;
-import io.flotilla.example.orders.Model.Get;
-import io.flotilla.example.orders.Model.Pay;
-import io.flotilla.example.orders.Model.Place;
-import io.flotilla.example.orders.Model.State;
-import io.flotilla.example.orders.Model.Status;
+import io.flotilla.compatibility.orders.Model.AddStock;
+import io.flotilla.compatibility.orders.Model.Command;
+import io.flotilla.compatibility.orders.Model.Get;
+import io.flotilla.compatibility.orders.Model.Pay;
+import io.flotilla.compatibility.orders.Model.Place;
+import io.flotilla.compatibility.orders.Model.State;
+import io.flotilla.compatibility.orders.Model.Status;
 import io.flotilla.shards.EventSink;
 import io.flotilla.shards.Partition;
 import io.flotilla.shards.PartitionReader;
