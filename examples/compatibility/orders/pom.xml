@@ -27,6 +27,7 @@
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-actuator</artifactId><version>${spring-boot4.version}</version></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-shards-testkit</artifactId><version>${project.version}</version><scope>test</scope></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-test</artifactId><version>${spring-boot4.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-infrastructure</artifactId><version>${project.version}</version><scope>test</scope></dependency>
     <!-- A test shows that today's application refuses this one's data. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-orders</artifactId><version>${project.version}</version><scope>test</scope></dependency>
   </dependencies>

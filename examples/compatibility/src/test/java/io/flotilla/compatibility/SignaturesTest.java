@@ -32,7 +32,7 @@ class SignaturesTest {
             "mvn -B test -Pquick -pl examples/compatibility -am -Dtest=SignaturesTest -D" + REWRITE;
     private static final Pattern INTERNAL =
             Pattern.compile("io\\.flotilla\\.(codec|engine|host|raft|replica|request|rsm|snapshot"
-                    + "|shards\\.(client|events|format|host|machine|messages|move|partition|repair)"
+                    + "|shards\\.(client|events|format|host|machine|messages|move|partition|recording|repair)"
                     + "|logdb\\.(journal|wal|store)|statemachine\\.(directory|managed))\\..*");
 
     @ParameterizedTest

@@ -90,11 +90,13 @@ enum Surface {
         }
     },
 
-    /** Routing by key, and resizing. */
+    /** Routing by key, resizing, and entities. */
     SHARDS {
         @Override
         Collection<Class<?>> types() throws IOException {
-            return publicTypes(Shards.class, "io.flotilla.shards");
+            List<Class<?>> types = new ArrayList<>(publicTypes(Shards.class, "io.flotilla.shards"));
+            types.addAll(publicTypes(Shards.class, "io.flotilla.entities"));
+            return types;
         }
     },
 

@@ -187,7 +187,8 @@ class Routes {
     @ExceptionHandler({FlotillaException.class, HttpMessageNotReadableException.class})
     void answer(RuntimeException e, HttpServletResponse response) throws IOException {
         boolean mayPass = e instanceof FlotillaException && !(e instanceof FlotillaException.InvalidRequest);
-        response.sendError(e instanceof FlotillaException.RequestIdReused ? 422 : mayPass ? 503 : 400, e.getMessage());
+        int status = e instanceof FlotillaException.CallFailed ? 500 : mayPass ? 503 : 400;
+        response.sendError(e instanceof FlotillaException.RequestIdReused ? 422 : status, e.getMessage());
     }
 
     private static Line decode(String text, int number) {

@@ -2,6 +2,7 @@ package io.flotilla.example.orders;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.FlotillaException;
 import io.flotilla.spring.FlotillaTest;
 import io.flotilla.spring.TestClock;
 import java.net.URI;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.web.server.LocalServerPort;
+import org.springframework.mock.web.MockHttpServletResponse;
 
 /** The HTTP API, on shards in memory. The demo calls it on real servers. */
 @Tag("long")
@@ -110,6 +112,14 @@ class RoutesTest {
                 .startsWith("400")
                 .contains("line 3: ", "/order/quantity");
         assertThat(get("/orders/half")).startsWith("404");
+    }
+
+    @Test
+    void failedHandlerIsNotReportedAsTemporary(@Autowired Routes routes) throws Exception {
+        var response = new MockHttpServletResponse();
+        routes.answer(new FlotillaException.CallFailed("the handler has thrown"), response);
+
+        assertThat(response.getStatus()).isEqualTo(500);
     }
 
     private static String order(String customer, int quantity) {

@@ -56,7 +56,9 @@ public final class Threads {
         leaveTimer(() -> future.completeExceptionally(failure));
     }
 
-    /** Returns a future that gets the outcome of {@code source} in a task of its own. Cancelling it cancels the source. */
+    /**
+     * Returns a future that gets the outcome of {@code source} in a task of its own. Cancelling it cancels the source.
+     */
     public static <T extends @Nullable Object> CompletableFuture<T> handOver(
             CompletableFuture<T> source, Executor executor) {
         if (source.isDone()) {

@@ -8,6 +8,7 @@ import io.flotilla.compatibility.orders.Model.Get;
 import io.flotilla.compatibility.orders.Model.Place;
 import io.flotilla.compatibility.orders.Model.State;
 import io.flotilla.compatibility.orders.Model.Status;
+import io.flotilla.example.infrastructure.Ports;
 import io.flotilla.shards.Shards;
 import io.flotilla.shards.TypedShards;
 import java.io.IOException;
@@ -35,6 +36,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 class ReleasedOrdersDataTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
+    private final int port = Ports.nonEphemeral(1).get(0);
     private final Path directory;
 
     ReleasedOrdersDataTest(@TempDir Path directory) throws IOException {
@@ -76,7 +78,7 @@ class ReleasedOrdersDataTest {
         return SpringApplication.run(
                 application,
                 "--flotilla.directory=" + directory,
-                "--flotilla.listen=127.0.0.1:22501",
+                "--flotilla.listen=127.0.0.1:" + port,
                 "--spring.main.web-application-type=none",
                 "--spring.main.banner-mode=off");
     }
