@@ -45,8 +45,8 @@ public abstract sealed class FlotillaException extends RuntimeException {
     }
 
     /**
-     * An entity has refused a call by its own rules. Its handler throws this exception, and the caller gets the code and
-     * the message. The call has changed nothing. A repetition under the same request id gets the same rejection.
+     * An entity has refused a call by its own rules. Its handler throws this exception, and the caller gets the code
+     * and the message. The call has changed nothing. A repetition under the same request id gets the same rejection.
      *
      * @since 0.10
      */

@@ -21,9 +21,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the committed entries {@code [low, high)}, completes their proposals, prepares new ones, and runs lookups. Each replica
- * reuses one task. An apply thread owns it while it runs; its lists do not change then, so the step worker can check
- * their deadlines.
+ * Applies the committed entries {@code [low, high)}, completes their proposals, prepares new ones, and runs lookups.
+ * Each replica reuses one task. An apply thread owns it while it runs; its lists do not change then, so the step worker
+ * can check their deadlines.
  */
 public final class ApplyTask implements ReplicaMachine.Results {
     private final Replica replica;

@@ -56,8 +56,8 @@ public final class TypedShards<C, Q, R> {
     }
 
     /**
-     * Returns a client whose bulk loads turn an entity's rejection into a result. They then neither count it as a failure,
-     * nor hold back the later commands of its key.
+     * Returns a client whose bulk loads turn an entity's rejection into a result. They then neither count it as a
+     * failure, nor hold back the later commands of its key.
      *
      * @since 0.10
      */

@@ -26,7 +26,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The calls of the campaign's clients, and the changes that the sink has got. Both must fit one serial order per key. */
+/**
+ * The calls of the campaign's clients, and the changes that the sink has got. Both must fit one serial order per key.
+ */
 final class EntityHistory {
     static final String SERIAL = "the committed calls fit a serial model";
     static final String ONCE = "each call takes effect once, or not at all";

@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * The campaign's entity. It draws random numbers, throws at random, and charges a fee that differs between servers. Each
- * change emits a {@link Change}, so the events are the history of the committed calls.
+ * The campaign's entity. It draws random numbers, throws at random, and charges a fee that differs between servers.
+ * Each change emits a {@link Change}, so the events are the history of the committed calls.
  */
 @Kind("account")
 final class MoodyAccount extends Entity<MoodyAccount.State> {

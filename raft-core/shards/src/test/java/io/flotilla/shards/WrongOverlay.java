@@ -14,8 +14,8 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Misleads the leader while it prepares. The leader forgets pending recordings, keeps some that never reach the log, and
- * reads rows that are old or missing. None of that may break an invariant.
+ * Misleads the leader while it prepares. The leader forgets pending recordings, keeps some that never reach the log,
+ * and reads rows that are old or missing. None of that may break an invariant.
  */
 final class WrongOverlay implements ObservedMachine.AroundPreparing {
     /** The chance of each deception, in percent. */

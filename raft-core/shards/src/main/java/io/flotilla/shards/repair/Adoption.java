@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
  * serves all groups of a host. Thread safe.
  */
 public final class Adoption {
-    /** Answers a format byte, the version that the server names, since 0.9 its newest state format, and since 0.10 whether it has entities. */
+    /**
+     * Answers a format byte, the version that the server names, since 0.9 its newest state format, and since 0.10
+     * whether it has entities.
+     */
     static final String SERVICE = "shards.features";
 
     private static final int FORMAT = 1;

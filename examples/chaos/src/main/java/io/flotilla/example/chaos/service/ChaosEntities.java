@@ -14,8 +14,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The documents and {@link Reminders} as entities. Their handlers draw random numbers, store the id of their server, and
- * throw at random after they have made their changes.
+ * The documents and {@link Reminders} as entities. Their handlers draw random numbers, store the id of their server,
+ * and throw at random after they have made their changes.
  */
 @SuppressWarnings("SameNameButDifferent") // each entity has its own State
 final class ChaosEntities {

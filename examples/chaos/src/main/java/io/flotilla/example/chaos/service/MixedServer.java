@@ -16,7 +16,10 @@ import io.flotilla.shards.ShardService;
 import java.nio.file.Path;
 import java.util.function.Supplier;
 
-/** A server with both forms of the document store, so that one run covers both. The arguments are its settings file, and whether its shards have entities. */
+/**
+ * A server with both forms of the document store, so that one run covers both. The arguments are its settings file, and
+ * whether its shards have entities.
+ */
 public final class MixedServer {
     static final int FIRST_SHARDS = 2;
 

@@ -22,9 +22,10 @@ public final class EntitySchema {
     private EntitySchema() {}
 
     /**
-     * Compares the entities' {@linkplain Entities#schema schema} with a file, which you commit. Each line of the file must
-     * still hold, unless {@link io.flotilla.json.Removed} declares that its field is gone. If only that or additions differ,
-     * or the file does not exist, the file is written. To accept an incompatible change, delete its lines.
+     * Compares the entities' {@linkplain Entities#schema schema} with a file, which you commit. Each line of the file
+     * must still hold, unless {@link io.flotilla.json.Removed} declares that its field is gone. If only that or
+     * additions differ, or the file does not exist, the file is written. To accept an incompatible change, delete its
+     * lines.
      *
      * @throws AssertionError with the lines that no longer hold. The file is then unchanged
      * @throws UncheckedIOException if the file cannot be read or written

@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  * ShardSimulation.of(Orders::new, (shards, random) -> placeOrPay(shards, random)).run(seed);
  * }</pre>
  *
- * <p>{@link io.flotilla.entities.Entities} need not be deterministic. Their run fails if a handler throws anything but a rejection.
+ * <p>{@link io.flotilla.entities.Entities} need not be deterministic. Their run fails if a handler throws anything but
+ * a rejection.
  *
  * <p>Everything runs on the calling thread, in virtual time. So the workload, the sink and the check must not block,
  * wait for a future or use other threads. Not thread safe.

@@ -10,8 +10,8 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports the bugs of entities in the calls that no client sees: messages, returned messages and timers. Replicas need no
- * comparison, because only a leader runs entities.
+ * Reports the bugs of entities in the calls that no client sees: messages, returned messages and timers. Replicas need
+ * no comparison, because only a leader runs entities.
  *
  * @param onBug gets a description, and the exception
  */
