@@ -39,8 +39,9 @@ public final class ShopServer {
         try (var stores = new RocksDbStores(settings.stateDirectory(), 256 << 20)) {
             var service = Boolean.getBoolean(ENTITIES)
                     ? ShardService.builder(stores, Entities.of(new Order(TIME_TO_PAY), new Stock(), new Faulty()))
-                            .sink(EmittedEvent.sink(
-                                    event -> event.as(Order.State.class).orElseThrow()))
+                            .sink(EmittedEvent.sink(event -> {
+                                var unused = event.as(Order.State.class).orElseThrow();
+                            }))
                     : ShardService.builder(stores, () -> new Orders(TIME_TO_PAY, Model.CODEC))
                             .sink(EventSink.forEach(event -> Model.STATE.decode(event.payload())));
             try (var server =
