@@ -2,15 +2,15 @@ package io.flotilla.example.benchmark.orders;
 
 import io.flotilla.ClientAccess;
 import io.flotilla.NodeHost;
+import io.flotilla.compatibility.orders.Model;
+import io.flotilla.compatibility.orders.Orders;
 import io.flotilla.entities.Command;
 import io.flotilla.entities.Context;
 import io.flotilla.entities.EmittedEvent;
 import io.flotilla.entities.Entities;
 import io.flotilla.entities.Entity;
 import io.flotilla.entities.Kind;
-import io.flotilla.example.orders.Model;
 import io.flotilla.example.orders.Order;
-import io.flotilla.example.orders.Orders;
 import io.flotilla.example.orders.Stock;
 import io.flotilla.rocksdb.RocksDbStores;
 import io.flotilla.server.ServerSettings;
@@ -42,8 +42,9 @@ public final class ShopServer {
         try (var stores = new RocksDbStores(settings.stateDirectory(), 256 << 20)) {
             var service = Boolean.getBoolean(ENTITIES)
                     ? ShardService.builder(stores, Entities.of(new Order(TIME_TO_PAY), new Stock(), new Faulty()))
-                            .sink(EmittedEvent.sink(
-                                    event -> event.as(Order.State.class).orElseThrow()))
+                            .sink(EmittedEvent.sink(event -> {
+                                var unused = event.as(Order.State.class).orElseThrow();
+                            }))
                     : ShardService.builder(stores, () -> new Orders(TIME_TO_PAY, Model.CODEC))
                             .sink(EventSink.forEach(event -> Model.STATE.decode(event.payload())));
             try (var server = ShardServer.builder(
