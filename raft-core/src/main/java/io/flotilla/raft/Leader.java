@@ -93,7 +93,9 @@ final class Leader extends Role {
         return valid;
     }
 
-    /** True once an entry of this term is committed: only then does the leader know what is committed (thesis §6.4). */
+    /**
+     * True once an entry of this term is committed: only then does the leader know what is committed (thesis §6.4).
+     */
     boolean hasCommittedInTerm() {
         return log.termAt(log.commit()) == raft().term();
     }

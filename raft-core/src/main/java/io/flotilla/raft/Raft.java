@@ -22,11 +22,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *              timeout                 pre-votes won             votes won, own vote durable
- *  FOLLOWER ────────────▶ PRE_CANDIDATE ────────────▶ CANDIDATE ─────────────────────────────▶ LEADER
- *    ▲  ▲  └──────── TimeoutNow (no pre-vote) ───────────▲ │                                     │
- *    │  └─────── higher term, leader of this term, lost ───┘                                     │
- *    └────────── higher term; no quorum heard for an election timeout ───────────────────────────┘
- *  LEARNER stays one: it never campaigns.
+ *  FOLLOWER ────────────▶ PRE_CANDIDATE ────────────▶ CANDIDATE ─────────────────────────────▶ LEADER    ▲  ▲ └────────
+ * TimeoutNow (no pre-vote) ───────────▲ │                                     │    │  └─────── higher term, leader of
+ * this term, lost ───┘                                     │    └────────── higher term; no quorum heard for an
+ * election timeout ───────────────────────────┘  LEARNER stays one: it never campaigns.
  * </pre>
  *
  * <p>Term and vote change in memory at once, and are written with the next update. Messages that reveal them wait in

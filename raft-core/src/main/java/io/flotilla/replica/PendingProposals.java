@@ -35,6 +35,10 @@ final class PendingProposals {
     private long appendedBytes;
     /** The time from append to apply of the last batch. */
     private long lastLatencyNs;
+    /** The shorter of the last two times that a batch took to be prepared, so that one slow call sheds nothing. */
+    private long preparingNs;
+
+    private long lastPreparingNs;
     /** When a proposal that is appended now is expected to finish, as of the last deadline check. */
     private long doneAtNs;
 
@@ -115,6 +119,11 @@ final class PendingProposals {
     boolean tryEndPreparing(Proposal proposal) {
         return proposal.equals(unprepared().running.peekFirst())
                 && unprepared().running.remove(proposal);
+    }
+
+    void onPrepared(long tookNs) {
+        preparingNs = Math.min(tookNs, lastPreparingNs);
+        lastPreparingNs = tookNs;
     }
 
     /** Returns the other proposals of {@link #beginPreparing} to their queue. */
@@ -272,7 +281,9 @@ final class PendingProposals {
         if (unprepared != null) {
             collectLate(unprepared.running, nowNs, appendedLate);
             collectLate(waiting, nowNs, appendedLate);
-            expire(unprepared.queued, nowNs, hopelessUntilNs, neverAppended);
+            // Behind a running batch, a proposal waits for that batch and for its own.
+            long queueNs = unprepared.running.isEmpty() ? 0 : 2 * SHEDDING_LATENCY_FACTOR * preparingNs;
+            expire(unprepared.queued, nowNs, hopelessUntilNs + queueNs, neverAppended);
         }
         for (ProposalBatch batch : appended) {
             int before = appendedLate.size();

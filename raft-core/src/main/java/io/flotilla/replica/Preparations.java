@@ -54,6 +54,9 @@ final class Preparations {
     private final ArrayDeque<Pending> pending = new ArrayDeque<>(2);
     private final Set<Attempt> attempts = new LinkedHashSet<>();
     private long term;
+    private long takenNs;
+    /** About what one batch can finish. The rest stays queued, where it can be shed. */
+    private int batchProposals = MAX_BATCH_PROPOSALS;
 
     /** @param groupTimeMs gives a negative number while the leader's clock has yet to start */
     Preparations(
@@ -104,6 +107,7 @@ final class Preparations {
     /** Returns the next batch, which runs once the entries up to {@code appliedIndex} are applied. */
     PrepareBatch take(long appliedIndex) {
         forgetSettled(appliedIndex);
+        takenNs = clockNs.getAsLong();
         Pending oldest = pending.peekFirst();
         PrepareBatch batch = new PrepareBatch(
                 machine,
@@ -111,7 +115,7 @@ final class Preparations {
                 term,
                 groupTimeMs.getAsLong(),
                 oldest == null ? Preparation.NO_TICKET : oldest.firstTicket);
-        while (batch.slots.size() < MAX_BATCH_PROPOSALS && proposals.isWorthPreparing()) {
+        while (batch.slots.size() < batchProposals && proposals.isWorthPreparing()) {
             Proposal proposal = proposals.beginPreparing();
             Attempt attempt = attemptOf(proposal);
             batch.slots.add(new PrepareBatch.Slot(
@@ -149,6 +153,10 @@ final class Preparations {
             }
         }
         proposals.cancelPreparing();
+        proposals.onPrepared(clockNs.getAsLong() - takenNs);
+        batchProposals = batch.reached < batch.slots.size()
+                ? Math.max(1, batch.reached)
+                : Math.min(MAX_BATCH_PROPOSALS, Math.max(batchProposals, 2 * batch.reached));
         if (added.firstTicket != Preparation.NO_TICKET) {
             pending.addLast(added);
         }

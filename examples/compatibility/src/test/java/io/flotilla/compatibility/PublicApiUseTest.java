@@ -12,6 +12,8 @@ import io.flotilla.logdb.LmdbLogDb;
 import io.flotilla.server.ClusterServer;
 import io.flotilla.shards.Shards;
 import io.flotilla.spring.FlotillaCustomizer;
+import io.flotilla.statemachine.managed.Preparation;
+import io.flotilla.statemachine.managed.Preparing;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
@@ -25,6 +27,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The server, the tool, the shards and the modules on top of them use only types that an application may use too. */
 @Tag("slow")
 class PublicApiUseTest {
+    /** The engine's one internal hook, by which a leader prepares the calls of entities. Only the shards may use it. */
+    private static final List<String> HOOK = List.of(Preparing.class.getName(), Preparation.class.getName());
+
     @ParameterizedTest
     @ValueSource(
             classes = {ClusterServer.class, Flotilla.class, Shards.class, JsonCodecs.class, FlotillaCustomizer.class})
@@ -43,6 +48,9 @@ class PublicApiUseTest {
         for (Surface surface : List.of(
                 Surface.LIBRARY, Surface.MICROMETER, Surface.ROCKSDB, Surface.SERVER, Surface.SHARDS, Surface.JSON)) {
             surface.types().forEach(type -> promised.add(type.getName()));
+        }
+        if (member == Shards.class) {
+            promised.addAll(HOOK);
         }
         JavaClasses module = new ClassFileImporter()
                 .importUrl(member.getProtectionDomain().getCodeSource().getLocation());

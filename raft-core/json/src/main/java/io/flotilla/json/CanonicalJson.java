@@ -7,19 +7,17 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.util.Map;
-import java.util.Set;
 import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * One form for the spellings of a command: fields are sorted, and those that are null, false, zero or an empty array are
- * left out. It uses no type, so no deploy changes it.
+ * One form for the spellings of a command: fields are sorted, and null ones are left out. A zero can be a value, as in
+ * a map, and clients omit real defaults anyway. It uses no type, so no deploy changes it.
  */
 final class CanonicalJson {
     private static final JsonFactory FACTORY = JsonCodec.factory(Rules.REQUEST.depth());
     private static final Pattern ZERO_FRACTION = Pattern.compile("\\.0++$");
-    private static final Set<String> DEFAULTS = Set.of("null", "false", "0", "-0", "[]");
 
     private CanonicalJson() {}
 
@@ -49,7 +47,7 @@ final class CanonicalJson {
             for (String name = in.nextFieldName(); name != null; name = in.nextFieldName()) {
                 in.nextToken();
                 String content = value(in, depth + 1);
-                if (!DEFAULTS.contains(content) || depth == 0) { // the outermost field names the command
+                if (!content.equals("null") || depth == 0) { // the outermost field names the command
                     fields.put(quote(name), content.equals("null") ? "{}" : content);
                 }
             }

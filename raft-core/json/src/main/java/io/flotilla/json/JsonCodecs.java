@@ -23,8 +23,9 @@ import io.flotilla.GroupCodec;
  *   <li>as a record's component, an {@code Optional}
  * </ul>
  *
- * <p>The names of components, enum constants and the records of a sealed interface are part of the stored format; {@link StoredAs} keeps one after a renaming.
- * Creating a codec inspects its classes, so keep it in a constant. All methods are thread safe.
+ * <p>The names of components, enum constants and the records of a sealed interface are part of the stored format;
+ * {@link StoredAs} keeps one after a renaming. Creating a codec inspects its classes, so keep it in a constant. All
+ * methods are thread safe.
  *
  * @since 0.9
  */

@@ -5,8 +5,8 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * One id, as a command, a message or a timer sees it. Reads see the call's own changes. All changes of a call take effect
- * together, or not at all.
+ * One id, as a command, a message or a timer sees it. Reads see the call's own changes. All changes of a call take
+ * effect together, or not at all.
  *
  * <p>A call's changes and its answer may have 512 KiB together, a message or an event 256 KiB, and its reads 16 MiB. A
  * method throws {@link IllegalArgumentException} beyond a limit, which fails a command with {@code InvalidRequest}.
@@ -22,7 +22,8 @@ public interface Context<S extends Record> extends View<S> {
 
     /**
      * Deletes the state, and all rows, timers and index terms. Request ids, and pending messages and events, stay. The
-     * call fails if the id has more than about 200,000 rows, or 70,000 timers and terms; remove those over several calls first.
+     * call fails if the id has more than about 200,000 rows, or 70,000 timers and terms; remove those over several
+     * calls first.
      */
     void delete();
 
@@ -44,8 +45,8 @@ public interface Context<S extends Record> extends View<S> {
     void send(Class<? extends Entity<?>> kind, String id, Command<?> command);
 
     /**
-     * Gives a message to this id's handler after a delay, once. It can be late, but is never early. It replaces a pending
-     * timer with the same record, whatever its fields. If the handler rejects the message, it is dropped.
+     * Gives a message to this id's handler after a delay, once. It can be late, but is never early. It replaces a
+     * pending timer with the same record, whatever its fields. If the handler rejects the message, it is dropped.
      *
      * @param message at most 255 bytes as JSON
      * @param delay zero to 100 years

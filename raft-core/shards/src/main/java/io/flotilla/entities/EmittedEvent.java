@@ -7,8 +7,8 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * An entity's {@link Event}, as the service's sink gets it. Its JSON is an object with all fields of the record, and the
- * record's name in {@code "@type"}.
+ * An entity's {@link Event}, as the service's sink gets it. Its JSON is an object with all fields of the record, and
+ * the record's name in {@code "@type"}.
  *
  * <pre>{@code
  * EventSink sink = EmittedEvent.sink(event -> event.as(Placed.class).ifPresent(mail::confirm));

@@ -53,7 +53,8 @@ public final class EntityClient<E extends Entity<?>> {
     }
 
     /**
-     * Returns a client whose calls have a timeout of 30 s. It shares the routes of {@code shards}, and is cheap to create.
+     * Returns a client whose calls have a timeout of 30 s. It shares the routes of {@code shards}, and is cheap to
+     * create.
      *
      * @throws IllegalArgumentException if the entity is invalid, as for {@link Entities#of}
      */
@@ -71,9 +72,9 @@ public final class EntityClient<E extends Entity<?>> {
      * Shards#withRetention retains} the request id, a repetition gets the first answer or rejection.
      *
      * @param requestId 1 to 255 bytes in UTF-8; each entity has its own
-     * @return the handler's answer. Fails with {@code Rejected} or {@code CallFailed} if the handler throws, with {@code
-     *     Unsupported} if the leader's build does not know the command or the stored state, and with {@code
-     *     RequestIdReused} if another command had this request id
+     * @return the handler's answer. Fails with {@code Rejected} or {@code CallFailed} if the handler throws, with
+     * {@code     Unsupported} if the leader's build does not know the command or the stored state, and with {@code
+     * RequestIdReused} if another command had this request id
      */
     public <R extends @Nullable Object> CompletableFuture<R> call(String id, String requestId, Command<R> command) {
         Objects.requireNonNull(requestId, "requestId");
@@ -81,7 +82,9 @@ public final class EntityClient<E extends Entity<?>> {
                 .thenApply(result -> answerOf(command, result.data()));
     }
 
-    /** As {@link #call(String, String, Command)}, but a repetition after the outcome {@code UNKNOWN} could run it twice. */
+    /**
+     * As {@link #call(String, String, Command)}, but a repetition after the outcome {@code UNKNOWN} could run it twice.
+     */
     public <R extends @Nullable Object> CompletableFuture<R> call(String id, Command<R> command) {
         return Failures.checked(() -> shards.propose(keyOf(id), encode(command), timeout))
                 .thenApply(result -> answerOf(command, result.data()));
@@ -94,7 +97,8 @@ public final class EntityClient<E extends Entity<?>> {
     }
 
     /**
-     * Begins a search of the entities that have an {@linkplain Context#index index term}. The keys of its matches are ids.
+     * Begins a search of the entities that have an {@linkplain Context#index index term}. The keys of its matches are
+     * ids.
      *
      * <pre>{@code
      * orders.search("ada", Get.class).descending().limit(20).run(new Get())
@@ -122,10 +126,11 @@ public final class EntityClient<E extends Entity<?>> {
 
     /**
      * Runs many commands, whose keys are ids, and <b>blocks until all have ended</b>. The rules of {@link
-     * TypedShards#proposeAll(Iterable, int, Duration, BiConsumer)} apply. Answers are dropped. The caller closes the stream.
+     * TypedShards#proposeAll(Iterable, int, Duration, BiConsumer)} apply. Answers are dropped. The caller closes the
+     * stream.
      *
-     * @param onRejected gets each rejected command, on the calling thread. A rejection is a result, so the report counts
-     *     it as applied
+     * @param onRejected gets each rejected command, on the calling thread. A rejection is a result, so the report
+     * counts     it as applied
      */
     public <C extends Command<?>> LoadReport<C> load(
             Stream<KeyedCommand<C>> commands,

@@ -183,10 +183,9 @@ class EntityCallsTest {
 
     @Test
     void spellingsOfOneCommandShareItsRequestId() {
-        service.send("box/a", "r", "{'Form':{'gift':false,'note':'a','discount':2.0}}")
+        service.send("box/a", "r", "{'Form':{'id':null,'note':'a','discount':2.0}}")
                 .join();
-        service.send("box/a", "r", "{'Form':{'discount':2,'tags':[],'note':'a'}}")
-                .join();
+        service.send("box/a", "r", "{'Form':{'discount':2,'note':'a'}}").join();
 
         assertThat(box.runs).isOne();
         assertFails(service.send("box/a", "r", "{'Form':{'discount':2}}"), FlotillaException.RequestIdReused.class);

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -49,6 +50,7 @@ class LastingBugsTest extends ShardFaults {
         }
 
         int on(Count count, Context<State> job) {
+            onCount.run();
             return job.set(new State(job.state().count + 1)).count;
         }
 
@@ -88,6 +90,7 @@ class LastingBugsTest extends ShardFaults {
         }
     }
 
+    private Runnable onCount = () -> {};
     private final List<String> runs = new ArrayList<>();
     private Consumer<String> onNote = text -> {
         if (text.startsWith("bug")) {
@@ -133,6 +136,43 @@ class LastingBugsTest extends ShardFaults {
     @Test
     void slowMessageIsPausedAndLeavesTheGroupAlive() {
         slow(new Job.Send("b", "bug"));
+    }
+
+    @Test
+    void manySlowFailuresShareOnePause() {
+        EntityClient<Job> jobs = start(true);
+        onNote = text -> {
+            cluster.work(4_000);
+            throw new IllegalStateException("the test's timeout");
+        };
+        IntStream.range(0, 30)
+                .mapToObj(i -> jobs.call("a" + i, new Job.Send("b" + i, "bug")))
+                .toList()
+                .forEach(cluster::await);
+        cluster.stage.runFor(400_000);
+        runs.clear();
+        cluster.stage.runFor(120_000);
+
+        assertThat(runs).hasSizeBetween(1, 2);
+    }
+
+    /** The group can run 100 calls in a simulated second, and gets 200. */
+    @Test
+    void overloadIsShedBeforeItIsPrepared() {
+        EntityClient<Job> jobs = start(true).withTimeout(Duration.ofSeconds(2));
+        cluster.await(jobs.call("first", new Job.Count()));
+        onCount = () -> cluster.work(10);
+        List<CompletableFuture<Integer>> calls = new ArrayList<>();
+        for (int i = 0; i < 2_400; i++) {
+            calls.add(jobs.call("k" + i, new Job.Count()));
+            cluster.stage.runFor(5);
+        }
+        cluster.stage.runFor(5_000);
+
+        assertThat(calls.subList(1_200, 2_400).stream()
+                        .filter(call -> !call.isCompletedExceptionally())
+                        .count())
+                .isGreaterThan(500);
     }
 
     /** The handler waits for longer than the stage's step timeout of 3 s, and then throws. */

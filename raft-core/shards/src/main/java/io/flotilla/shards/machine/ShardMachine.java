@@ -273,8 +273,11 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
         } else if (query instanceof Inspection.Query) {
             return query == Inspection.Query.OLDEST ? inspection(store).oldest() : warnings(store);
         }
+        return answer(new Wire.Reader(query instanceof byte[] bytes ? bytes : new byte[0]), store);
+    }
+
+    private byte @Nullable [] answer(Wire.Reader in, ReadView store) throws Exception {
         try {
-            Wire.Reader in = new Wire.Reader(query instanceof byte[] bytes ? bytes : new byte[0]);
             int kind = in.unsignedByte();
             Opcode opcode = Opcode.of(kind);
             if (opcode == null) {

@@ -10,7 +10,8 @@ import java.util.function.Supplier;
 
 /**
  * Fires a group's overdue timers while the local replica leads. The engine's timer entries fire only a few, because all
- * replicas must do the same, and only the leader's entry can name a count that fits their measured cost. In a group that records its calls, the engine's entries fire none. Thread safe.
+ * replicas must do the same, and only the leader's entry can name a count that fits their measured cost. In a group
+ * that records its calls, the engine's entries fire none. Thread safe.
  */
 public final class TimerBacklog {
     private static final int MAX_TIMERS = 256;

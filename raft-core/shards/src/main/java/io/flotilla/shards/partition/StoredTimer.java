@@ -6,7 +6,8 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * The value of a timer's row in a group that records its calls: deadline(8) failures(4) position(4) messageLength(1) message failure.
+ * The value of a timer's row in a group that records its calls: deadline(8) failures(4) position(4) messageLength(1)
+ * message failure.
  *
  * @param position 0, or its place in its key's queue. A timer that fails begins that queue, and the key's later timers
  *     join it when they are due, so that they keep their order

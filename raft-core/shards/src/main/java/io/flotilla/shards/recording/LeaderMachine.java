@@ -42,7 +42,9 @@ public interface LeaderMachine extends PartitionMachine {
         return expected instanceof OutsideLimits ? Envelope.error(reason) : Envelope.unsupported(reason);
     }
 
-    /** The bytes that all spellings of a client's command share. It runs no code of the application, and never throws. */
+    /**
+     * The bytes that all spellings of a client's command share. It runs no code of the application, and never throws.
+     */
     byte[] canonicalForm(byte[] command);
 
     /** Runs a client's command, and returns the answer. */

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * between its calls. A wrong overlay only makes calls wait. Only the apply task uses it.
  *
  * <p>The pending recordings of a key form a generation. If one of them takes no effect, the later ones have read what
- * will never be stored. That generation is dropped, and the key's next call begins another from the store. The remaining
- * recordings of the old generation then drop nothing, or a busy key would never recover.
+ * will never be stored. That generation is dropped, and the key's next call begins another from the store. The
+ * remaining recordings of the old generation then drop nothing, or a busy key would never recover.
  */
 final class Overlay {
     private static final class Generation {

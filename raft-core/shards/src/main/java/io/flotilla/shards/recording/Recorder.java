@@ -24,9 +24,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The partition of one call on the leader. It changes nothing, and notes what the call reads and does. No change returns
- * anything, so only rows are read. It is valid only during that call, on its thread. The caller must not change an array
- * that it passes or gets. An argument outside its limits throws {@link OutsideLimits}.
+ * The partition of one call on the leader. It changes nothing, and notes what the call reads and does. No change
+ * returns anything, so only rows are read. It is valid only during that call, on its thread. The caller must not change
+ * an array that it passes or gets. An argument outside its limits throws {@link OutsideLimits}.
  */
 public final class Recorder implements ReadView {
     /** Every replica reads these rows again. */

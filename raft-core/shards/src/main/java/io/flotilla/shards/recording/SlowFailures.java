@@ -8,20 +8,25 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Remembers the messages whose handler was slow and has failed, and gives them that failure again for a while. The sender
- * may have stopped waiting, and so would repeat such a message without a pause. Not thread safe.
+ * Remembers the messages whose handler was slow and has failed, and gives them that failure again for a while. The
+ * sender may have stopped waiting, and so would repeat such a message without a pause. Not thread safe.
  */
 final class SlowFailures {
     private static final long SLOW_MS = 1_000;
-    /** A failure is remembered for this many times its duration, which bounds its share of the group's time. */
+    /** After a slow failure, all such messages pause for this many times its duration, which bounds their share. */
     private static final int PAUSE_FACTOR = 20;
+    /** A message that was not sent again for this long was skipped, or has moved. */
+    private static final long FORGET_AFTER_MS = 10 * 60_000;
 
+    /** @param untilMs beyond the common pause, so that the messages take turns */
     @SuppressWarnings("ArrayRecordComponent") // instances are never compared
-    private record Failure(byte[] result, long untilMs) {}
+    private record Failure(byte[] result, long untilMs, long seenMs) {}
 
     private final LongSupplier clockMs;
-    /** Small, because each entry has cost a second, and expires. */
+    /** Small, because each entry has cost a second. */
     private final Map<ByteBuffer, Failure> byRow = new HashMap<>();
+
+    private long pausedUntilMs = Long.MIN_VALUE;
 
     SlowFailures(LongSupplier clockMs) {
         this.clockMs = clockMs;
@@ -31,16 +36,19 @@ final class SlowFailures {
     byte[] resultOf(byte[] row, Supplier<byte[]> call) {
         long startMs = clockMs.getAsLong();
         if (!byRow.isEmpty()) {
-            byRow.values().removeIf(failure -> failure.untilMs <= startMs);
-            Failure known = byRow.get(ByteBuffer.wrap(row));
-            if (known != null) {
+            byRow.values().removeIf(failure -> startMs - failure.seenMs > FORGET_AFTER_MS);
+            Failure known = byRow.remove(ByteBuffer.wrap(row));
+            if (known != null && startMs < Math.max(known.untilMs, pausedUntilMs)) {
+                byRow.put(ByteBuffer.wrap(row), new Failure(known.result, known.untilMs, startMs));
                 return known.result;
             }
         }
         byte[] result = call.get();
         long endMs = clockMs.getAsLong();
         if (endMs - startMs >= SLOW_MS && !Envelope.isFinal(result)) {
-            byRow.put(ByteBuffer.wrap(row), new Failure(result, endMs + PAUSE_FACTOR * (endMs - startMs)));
+            long pauseMs = PAUSE_FACTOR * (endMs - startMs);
+            pausedUntilMs = endMs + pauseMs;
+            byRow.put(ByteBuffer.wrap(row), new Failure(result, endMs + 2 * pauseMs, endMs));
         }
         return result;
     }
