@@ -29,8 +29,8 @@ class ServiceLayersTest {
     private static final ClassGraph SHARDS = moduleOf(Shards.class);
     private static final Path SHARD_SOURCES = Path.of("../../raft-core/shards/src/main/java/io/flotilla/shards");
     /** Each may use only the later ones. */
-    private static final List<String> SHARD_PACKAGES =
-            List.of("host", "move", "repair", "events", "messages", "machine", "partition", "client", "format");
+    private static final List<String> SHARD_PACKAGES = List.of(
+            "host", "move", "repair", "events", "messages", "machine", "recording", "partition", "client", "format");
     /** The public classes that lie above the packages. All packages may use the other public types. */
     private static final List<String> ENTRY_POINTS =
             List.of("Shards", "TypedShards", "ShardService", "ShardServer", "InMemoryShards", "ShardInspector");
