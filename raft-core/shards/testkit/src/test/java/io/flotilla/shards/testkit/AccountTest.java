@@ -1,5 +1,6 @@
 package io.flotilla.shards.testkit;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -77,7 +78,9 @@ class AccountTest {
     void serversKeepARandomIdSurviveABugAndRefuseAMachine() {
         AtomicReference<Supplier<? extends PartitionMachine>> build = new AtomicReference<>(BANK);
         try (var cluster = LocalCluster.start(
-                3, stores -> ShardService.builder(stores, build.get()).build())) {
+                3,
+                stores -> ShardService.builder(stores, requireNonNull(build.get()))
+                        .build())) {
             var accounts = EntityClient.of(cluster.shards(), Account.class);
             accounts.call("ada", new Deposit(Long.MAX_VALUE)).join();
             Receipt receipt =
