@@ -99,7 +99,7 @@ enum Mistake {
     RELEASE_IS_NOT_FENCED(Bank.ONCE, 4),
 
     /** A receiver deletes old rows of that log, and still takes the attempts that need them. */
-    FORGETTING_KEEPS_THE_START(Bank.ONCE, 4),
+    FORGETTING_KEEPS_THE_START(Bank.ONCE, 3),
 
     /** A relay only rotates over the pairs of keys. */
     KEYS_TAKE_NO_TURNS(NeighboursEpisode.BOUNDED, 4),
