@@ -1,13 +1,13 @@
 package com.example;
 
-import io.flotilla.GroupCodec;
+import io.flotilla.entities.Command;
+import io.flotilla.entities.Context;
+import io.flotilla.entities.Entity;
+import io.flotilla.entities.EntityClient;
+import io.flotilla.entities.Kind;
+import io.flotilla.entities.Message;
 import io.flotilla.json.JsonCodec;
 import io.flotilla.json.JsonCodecs;
-import io.flotilla.shards.Partition;
-import io.flotilla.shards.PartitionReader;
-import io.flotilla.shards.Shards;
-import io.flotilla.shards.TypedPartitionMachine;
-import io.flotilla.shards.TypedShards;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -23,43 +23,30 @@ import org.springframework.web.bind.annotation.RestController;
 @SpringBootApplication
 @RestController
 public class SpringService {
-    record Add(double amount) {}
-
     record Sum(double total, String note) {}
 
-    static final GroupCodec<Add, Add, Sum> CODEC = JsonCodecs.group(Add.class, Add.class, Sum.class);
-    static final JsonCodec<Sum> SUM = JsonCodecs.of(Sum.class);
-    static final byte[] ROW = {};
+    @Kind("sum")
+    static final class Sums extends Entity<Sum> {
+        record Add(double amount) implements Command<Sum> {}
 
-    static final class Sums extends TypedPartitionMachine<Add, Add, Sum> {
-        Sums() {
-            super(CODEC);
+        record Expire() implements Message {}
+
+        Sum on(Add add, Context<Sum> sum) {
+            sum.setTimer(new Expire(), Duration.ofDays(1));
+            return sum.set(new Sum(sum.state().total() + add.amount(), "\uD83D\uDE00/"));
         }
 
-        @Override
-        protected Sum apply(Add add, Partition partition) {
-            Sum sum = query(add, partition);
-            partition.put(ROW, SUM.encode(sum));
-            partition.setTimer("idle", Duration.ofDays(1));
-            return sum;
-        }
-
-        @Override
-        public void onTimer(String name, Partition partition) {
-            partition.delete(ROW);
-        }
-
-        @Override
-        protected Sum query(Add add, PartitionReader partition) {
-            Sum old = SUM.decodeOrNull(partition.get(ROW));
-            return new Sum(add.amount() + (old == null ? 0 : old.total()), "\uD83D\uDE00/");
+        void on(Expire expire, Context<Sum> sum) {
+            sum.delete();
         }
     }
 
-    private final TypedShards<Add, Add, Sum> sums;
+    private static final JsonCodec<Sum> SUM = JsonCodecs.of(Sum.class);
 
-    SpringService(Shards shards) {
-        sums = TypedShards.of(shards, CODEC);
+    private final EntityClient<Sums> sums;
+
+    SpringService(EntityClient<Sums> sums) {
+        this.sums = sums.withTimeout(Duration.ofSeconds(20));
     }
 
     public static void main(String[] args) {
@@ -68,14 +55,14 @@ public class SpringService {
 
     @Bean
     @Profile("!client")
-    static Sums machine() {
+    static Sums sums() {
         return new Sums();
     }
 
-    /** Always fails, because a routing key cannot be empty. */
+    /** Always fails, because an id cannot be empty. */
     @PostMapping("/invalid")
     CompletableFuture<Sum> invalid() {
-        return sums.propose("", new Add(1), Duration.ofSeconds(20));
+        return sums.call("", new Sums.Add(1));
     }
 
     /** Returns the codec's own bytes. The pause lets a check stop the process during a request. */
@@ -84,7 +71,7 @@ public class SpringService {
             throws InterruptedException {
         System.out.println("pausing for " + pauseMs + " ms");
         Thread.sleep(pauseMs);
-        Sum sum = sums.propose("sum", new Add(amount), Duration.ofSeconds(20)).join();
+        Sum sum = sums.call("sum", new Sums.Add(amount)).join();
         return new String(SUM.encode(sum), StandardCharsets.UTF_8);
     }
 }

@@ -18,6 +18,7 @@ import io.flotilla.statemachine.Result;
 import io.flotilla.transport.NettyTransport;
 import io.flotilla.transport.NettyTransportConfig;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -30,13 +31,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
 /**
- * The service and the client of upgrade.sh. Each order has its own key, with a request id, an index term, a timer and
- * two events. The arguments are {@code serve SETTINGS}, {@code load} or {@code audit}.
+ * The service and the client of upgrade.sh. Each order has its own key, with a request id, an index term, a timer, a
+ * message to the stock and two events. The arguments are {@code serve SETTINGS}, {@code load} or {@code audit}.
  */
 public final class Upgrade implements PartitionMachine {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int ORDERS_PER_ROUND = 10;
     private static final byte[] ROW = {};
+    private static final byte[] STOCK = "stock".getBytes(UTF_8);
     private static final Path EVENTS = Path.of("events");
     private static final Path PLACED = Path.of("placed");
     private static final Path STOP = Path.of("stop");
@@ -44,6 +46,15 @@ public final class Upgrade implements PartitionMachine {
     @Override
     public Result update(PartitionCommand command, WriteView rows) {
         Partition order = Partition.of(rows);
+        if (order.sender() != null) {
+            rows.put(
+                    ROW,
+                    ByteBuffer.allocate(Integer.BYTES)
+                            .putInt(count(rows.get(ROW)) + 1)
+                            .array());
+            return Result.NONE;
+        }
+        order.send(STOCK, new byte[1]);
         order.index("all");
         order.setTimer("expiry", Duration.ofSeconds(10));
         record("placed", order);
@@ -58,6 +69,10 @@ public final class Upgrade implements PartitionMachine {
     @Override
     public byte[] lookup(byte[] query, ReadView order) {
         return order.get(ROW);
+    }
+
+    private static int count(byte[] row) {
+        return row == null ? 0 : ByteBuffer.wrap(row).getInt();
     }
 
     /** Appends to the order's history, so that a repetition shows, and emits that history. */
@@ -123,21 +138,30 @@ public final class Upgrade implements PartitionMachine {
                 throw new AssertionError("order " + first + " is lost");
             }
             // The stored request id makes this a repetition.
-            shards.propose(String.valueOf(first).getBytes(UTF_8), "id", new byte[1], TIMEOUT).join();
+            shards.propose(String.valueOf(first).getBytes(UTF_8), "id", new byte[1], TIMEOUT)
+                    .join();
         }
-        List<String> histories = IntStream.range(0, placed).mapToObj(order -> order + " placed expired").sorted().toList();
+        List<String> histories = IntStream.range(0, placed)
+                .mapToObj(order -> order + " placed expired")
+                .sorted()
+                .toList();
         Set<String> events = new HashSet<>(histories);
         IntStream.range(0, placed).forEach(order -> events.add(order + " placed"));
         for (long endNs = System.nanoTime() + TIMEOUT.toNanos(); ; Thread.sleep(1_000)) {
             List<String> found = findAll(shards);
             Set<String> delivered = new HashSet<>(Files.readAllLines(EVENTS));
-            if (placed > 0 && found.equals(histories) && delivered.equals(events)) {
-                System.out.println("each of " + placed + " orders was placed once and has expired once, with both events");
+            int messages = count(shards.read(STOCK, ROW, TIMEOUT).join());
+            if (placed > 0 && messages == placed && found.equals(histories) && delivered.equals(events)) {
+                System.out.println("each of " + placed
+                        + " orders was placed once and has expired once, with its message and both events");
                 return;
             } else if (System.nanoTime() - endNs > 0) {
-                throw new AssertionError(placed + " orders have " + found.size() + " matches and " + delivered.size()
+                throw new AssertionError(placed + " orders have " + found.size() + " matches, " + messages
+                        + " messages and " + delivered.size()
                         + " events; the first wrong history: "
-                        + found.stream().filter(each -> !each.matches("\\d+ placed expired")).findFirst());
+                        + found.stream()
+                                .filter(each -> !each.matches("\\d+ placed expired"))
+                                .findFirst());
             }
         }
     }
@@ -146,7 +170,8 @@ public final class Upgrade implements PartitionMachine {
         List<String> histories = new ArrayList<>();
         byte[] cursor = null;
         do {
-            MatchPage<byte[]> page = shards.find("all", ROW, cursor, 1_000, TIMEOUT).join();
+            MatchPage<byte[]> page =
+                    shards.find("all", ROW, cursor, 1_000, TIMEOUT).join();
             page.matches().forEach(match -> histories.add(new String(match.answer(), UTF_8)));
             cursor = page.next();
         } while (cursor != null);

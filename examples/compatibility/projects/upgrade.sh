@@ -88,7 +88,7 @@ flotilla status --wait
 touch stop
 wait $load || { tail -n 30 load.log; exit 1; }
 flotilla backup backup | tee backup.out
-grep -q '; a consistent cut' backup.out # only the shards' format 3 can give one
+grep -q '; a consistent cut' backup.out
 audit
 
 for id in a b c; do stop $id TERM; done
