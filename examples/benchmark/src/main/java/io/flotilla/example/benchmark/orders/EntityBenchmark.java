@@ -65,7 +65,14 @@ public final class EntityBenchmark {
     private void run(String phase) {
         String figures = switch (phase) {
             case "rate" -> pairs(shop -> perSecond(shop, shop::order));
-            case "latency" -> pairs(EntityBenchmark::medianMs);
+            case "latency" -> {
+                // Small batches take other paths than a full load, and the JIT compiler must learn those too.
+                for (Shop shop : List.of(typed, entities)) {
+                    shop.load.openLoop(shop::order, STEADY_RATE, WARM_SECONDS);
+                    drain(shop);
+                }
+                yield pairs(EntityBenchmark::medianMs);
+            }
             case "hot" -> pairs(shop -> perSecond(shop, shop::hotKey));
             case "distant" -> pairs(this::hotKeyWithChangeOfLeader);
             default -> "\"calls\":" + entities.load.closedLoop(entities::orderOrThrow, Load.within(SECONDS));
@@ -119,9 +126,10 @@ public final class EntityBenchmark {
                 },
                 STEADY_RATE,
                 SECONDS);
+        long cpuUs = cpuUs(shop, before, calls); // before the drain, whose polls are costly
         drain(shop);
         long[] sorted = latenciesNs.stream().mapToLong(ns -> ns).sorted().toArray();
-        return new Figure(sorted[sorted.length / 2] / 1e6, cpuUs(shop, before, calls));
+        return new Figure(sorted[sorted.length / 2] / 1e6, cpuUs);
     }
 
     private Figure hotKeyWithChangeOfLeader(Shop shop) {
