@@ -5,10 +5,10 @@
   <modelVersion>4.0.0</modelVersion>
   <parent><groupId>io.flotilla</groupId><artifactId>flotilla-examples</artifactId><version>0.10.0</version></parent>
   <artifactId>flotilla-example-counters</artifactId>
-  <name>Flotilla example: the tutorial's service</name>
+  <name>Flotilla example: counters in bytes</name>
 
   <properties>
-    <!-- As in the tutorial's POM: Agrona 1.23, and no JVM flag. -->
+    <!-- Agrona 1.23, and no JVM flag. -->
     <agrona.version>${agrona1.version}</agrona.version>
     <flotilla.jvm.flags/>
   </properties>
@@ -17,9 +17,5 @@
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-rocksdb</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-server</artifactId></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-shards</artifactId></dependency>
-    <!-- The tutorial unpacks the tool's archive, so that is built first. -->
-    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-cli</artifactId><scope>test</scope></dependency>
-    <!-- Free ports for the test. -->
-    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-infrastructure</artifactId><version>${project.version}</version><scope>test</scope></dependency>
   </dependencies>
 </project>

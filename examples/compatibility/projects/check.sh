@@ -62,12 +62,9 @@ run Server "$listed$(advice)" "$bom" || fail "these lines do not help"
 
 echo "== the tutorial's POM"
 rm -rf src target
-mkdir -p src/main/java
-cp "$here/../../counters/tutorial-pom.xml" pom.xml
+cp "$here/../../orders/tutorial-pom.xml" pom.xml
 grep -q "<flotilla.version>$version<" pom.xml || fail "the tutorial's POM does not name version $version"
-for class in Counters Count; do
-  sed '/^package /d' "$here/../../counters/src/main/java/io/flotilla/example/counters/$class.java" >"src/main/java/$class.java"
-done
+(cd "$here/../../orders" && cp -r --parents src/main/java/io/flotilla/example/orders/{Order.java,Stock.java,tutorial} "$work")
 mvn -B -q compile dependency:copy-dependencies >output 2>&1 || fail "the tutorial's project does not build"
 compgen -G 'target/dependency/agrona-1.*' >/dev/null || fail "the tutorial's project has an Agrona that needs a JVM flag"
 

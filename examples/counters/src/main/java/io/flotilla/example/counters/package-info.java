@@ -1,4 +1,4 @@
-/** The service of the README and the tutorial. */
+/** The smallest sharded state machine, on bytes. */
 @NullMarked
 package io.flotilla.example.counters;
 

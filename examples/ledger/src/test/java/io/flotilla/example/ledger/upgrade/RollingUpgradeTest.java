@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.flotilla.example.infrastructure.Hosts;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -13,8 +12,6 @@ import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,7 +19,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Three processes get a new command under load. One of them is then rolled back, upgraded again and rebuilt. */
 class RollingUpgradeTest {
     private static final List<String> IDS = List.of("h1", "h2", "h3");
-    private static final Pattern SNIPPET = Pattern.compile("(?s)```java\n(.*?)```");
 
     private final SortedSet<Long> placed = new ConcurrentSkipListSet<>();
     private final SortedSet<Long> cancelled = new ConcurrentSkipListSet<>();
@@ -124,21 +120,5 @@ class RollingUpgradeTest {
         int before = orders.size();
         await().atMost(Hosts.TIMEOUT).until(() -> orders.size() >= before + 20 || load.isDone());
         assertThat(load).isNotDone();
-    }
-
-    @Test
-    void manualShowsThisCode() throws IOException {
-        Path sources = Path.of("src/test/java/io/flotilla/example/ledger/upgrade");
-        String code = withoutIndentation(Files.readString(sources.resolve("Orders.java"))
-                + Files.readString(sources.resolve("OrderServer.java")));
-        String page = Files.readString(Path.of("../../raft-core/docs/embed/application-versions.md"));
-
-        assertThat(SNIPPET.matcher(page).results().map(match -> withoutIndentation(match.group(1))))
-                .isNotEmpty()
-                .allMatch(code::contains);
-    }
-
-    private static String withoutIndentation(String code) {
-        return code.lines().map(String::strip).collect(Collectors.joining("\n", "\n", "\n"));
     }
 }

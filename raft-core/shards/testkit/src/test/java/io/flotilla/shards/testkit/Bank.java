@@ -7,7 +7,7 @@ import io.flotilla.shards.PartitionReader;
 import io.flotilla.shards.TypedPartitionMachine;
 import java.nio.ByteBuffer;
 
-/** The README's example. Each key is an account. */
+/** A typed state machine. Each key is an account. */
 final class Bank extends TypedPartitionMachine<Bank.Command, Bank.Get, Bank.Answer> {
     private static final byte[] ROW = {};
     private static final long MAX_AMOUNT = 1_000_000;

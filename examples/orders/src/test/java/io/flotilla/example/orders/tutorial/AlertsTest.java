@@ -1,10 +1,12 @@
-package io.flotilla.example.counters;
+package io.flotilla.example.orders.tutorial;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.flotilla.entities.Entities;
 import io.flotilla.example.infrastructure.Ports;
+import io.flotilla.example.orders.Stock;
 import io.flotilla.rocksdb.RocksDbStores;
 import io.flotilla.server.ClusterServer;
 import io.flotilla.server.ServerSettings;
@@ -48,7 +50,7 @@ class AlertsTest {
         Files.writeString(root.resolve("prometheus.yml"), """
                 global: { scrape_interval: 2s, evaluation_interval: 1s }
                 rule_files: ["%s"]
-                scrape_configs: [{ job_name: counters, static_configs: [{ targets: ["%s", "%s"] }] }]
+                scrape_configs: [{ job_name: orders, static_configs: [{ targets: ["%s", "%s"] }] }]
                 """.formatted(RULES, addresses.get(2), addresses.get(3)));
         Process prometheus = new ProcessBuilder(
                         "prometheus",
@@ -97,7 +99,7 @@ class AlertsTest {
                 .build();
         return ShardServer.builder(
                         settings,
-                        ShardService.builder(stores, Counters::new)
+                        ShardService.builder(stores, Entities.of(new Stock()))
                                 .groups(GROUPS)
                                 .build())
                 .start();

@@ -1,18 +1,18 @@
 # Needs the image from the Dockerfile, and a secret with a certificate for every pod:
-#   flotilla certs pki --deployment=counters --clients=web,ops \
-#     --servers=counters-0=counters-0.counters,counters-1=counters-1.counters,counters-2=counters-2.counters
-#   mkdir secret && cp pki/ca.pem pki/counters-* secret
-#   kubectl create secret generic counters --from-file=secret
+#   flotilla certs pki --deployment=orders --clients=web,ops \
+#     --servers=orders-0=orders-0.orders,orders-1=orders-1.orders,orders-2=orders-2.orders
+#   mkdir secret && cp pki/ca.pem pki/orders-* secret
+#   kubectl create secret generic orders --from-file=secret
 # Then run "flotilla init" once. The manual's page on deployment has the procedures.
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: counters
+  name: orders
 data:
-  counters.conf: |
-    deployment = counters
+  orders.conf: |
+    deployment = orders
     directory = /data/server
-    initial.members = counters-0=counters-0.counters:7001, counters-1=counters-1.counters:7001, counters-2=counters-2.counters:7001
+    initial.members = orders-0=orders-0.orders:7001, orders-1=orders-1.orders:7001, orders-2=orders-2.orders:7001
     listen = 0.0.0.0:7001
     bootstrap = manual
     replace.after = 30m
@@ -26,12 +26,12 @@ data:
 apiVersion: v1
 kind: Service
 metadata:
-  name: counters
+  name: orders
 spec:
   clusterIP: None
   # Servers must find each other before they are ready.
   publishNotReadyAddresses: true
-  selector: { app: counters }
+  selector: { app: orders }
   ports:
     - { name: raft, port: 7001 }
     - { name: monitor, port: 7100 }
@@ -39,28 +39,28 @@ spec:
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: counters
+  name: orders
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: { app: counters }
+    matchLabels: { app: orders }
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: counters
+  name: orders
 spec:
-  serviceName: counters
+  serviceName: orders
   replicas: 3
   # No pod is ready before its peers run, so OrderedReady would never start the second one.
   podManagementPolicy: Parallel
   # With Parallel, a rolling update can delete a pod while another is down, and it ignores the disruption budget.
   updateStrategy: { type: OnDelete }
   selector:
-    matchLabels: { app: counters }
+    matchLabels: { app: orders }
   template:
     metadata:
-      labels: { app: counters }
+      labels: { app: orders }
     spec:
       enableServiceLinks: false
       automountServiceAccountToken: false
@@ -79,10 +79,10 @@ spec:
               podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
-                  matchLabels: { app: counters }
+                  matchLabels: { app: orders }
       containers:
-        - name: counters
-          image: counters
+        - name: orders
+          image: orders
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
@@ -99,10 +99,10 @@ spec:
                 resourceFieldRef: { resource: limits.memory }
             # The three limits on inlining shorten the warm-up on few cores.
             - { name: JDK_JAVA_OPTIONS, value: "-XX:MaxRAM=$(MEMORY_LIMIT_BYTES) -XX:MaxRAMPercentage=40 -XX:MaxInlineLevel=5 -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000" }
-            - name: COUNTERS_ID
+            - name: ORDERS_ID
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
-            - { name: COUNTERS_ADVERTISE, value: "$(COUNTERS_ID).counters:7001" }
+            - { name: ORDERS_ADVERTISE, value: "$(ORDERS_ID).orders:7001" }
           # A server opens its log before it answers. This allows an hour for that.
           startupProbe:
             httpGet: { path: /livez, port: 7100 }
@@ -117,24 +117,24 @@ spec:
             timeoutSeconds: 5
           volumeMounts:
             - { name: data, mountPath: /data }
-            - { name: settings, mountPath: /etc/counters, readOnly: true }
+            - { name: settings, mountPath: /etc/orders, readOnly: true }
             - { name: secret, mountPath: /secret, readOnly: true }
             # Only this pod's own key. Kubernetes updates these two files only when the pod is replaced.
-            - { name: identities, mountPath: /identity/server.pem, subPathExpr: $(COUNTERS_ID).pem, readOnly: true }
-            - { name: identities, mountPath: /identity/server.key, subPathExpr: $(COUNTERS_ID).key, readOnly: true }
+            - { name: identities, mountPath: /identity/server.pem, subPathExpr: $(ORDERS_ID).pem, readOnly: true }
+            - { name: identities, mountPath: /identity/server.key, subPathExpr: $(ORDERS_ID).key, readOnly: true }
             # The JVM unpacks native libraries here.
             - { name: tmp, mountPath: /tmp }
       volumes:
         - { name: tmp, emptyDir: {} }
-        - { name: settings, configMap: { name: counters } }
+        - { name: settings, configMap: { name: orders } }
         - name: secret
           secret:
-            secretName: counters
+            secretName: orders
             defaultMode: 0440
             items:
               - { key: ca.pem, path: ca.pem }
         - name: identities
-          secret: { secretName: counters, defaultMode: 0440 }
+          secret: { secretName: orders, defaultMode: 0440 }
   volumeClaimTemplates:
     - metadata:
         name: data

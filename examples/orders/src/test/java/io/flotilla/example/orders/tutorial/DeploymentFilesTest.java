@@ -1,4 +1,4 @@
-package io.flotilla.example.counters;
+package io.flotilla.example.orders.tutorial;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -27,7 +27,7 @@ class DeploymentFilesTest {
         String manifest = read("statefulset.yaml");
         String text = manifest.substring(manifest.indexOf("    deployment ="), manifest.indexOf("---"));
         ServerSettings settings =
-                ServerSettings.load(Files.writeString(root.resolve("pod.conf"), text + "id = counters-1"), "");
+                ServerSettings.load(Files.writeString(root.resolve("pod.conf"), text + "id = orders-1"), "");
         assertThat(settings.bootstrap()).isEqualTo(ServerSettings.BootstrapMode.MANUAL);
         String port = settings.monitorAddress().orElseThrow().replaceFirst(".*:", "");
         assertThat(manifest.lines().filter(line -> line.contains("httpGet")))
@@ -36,8 +36,8 @@ class DeploymentFilesTest {
         var tls = Objects.requireNonNull(settings.transport().tls());
         assertThat(manifest)
                 .contains(
-                        tls.certificate() + ", subPathExpr: $(COUNTERS_ID).pem",
-                        tls.key() + ", subPathExpr: $(COUNTERS_ID).key");
+                        tls.certificate() + ", subPathExpr: $(ORDERS_ID).pem",
+                        tls.key() + ", subPathExpr: $(ORDERS_ID).key");
 
         List<String> certs = new ArrayList<>(List.of("certs", root.toString()));
         Pattern.compile("--(deployment|clients|servers)=\\S+")
@@ -69,26 +69,26 @@ class DeploymentFilesTest {
 
     @Test
     void unitAndImageRunThisRelease() throws IOException {
-        ServerSettings settings = ServerSettings.load(Path.of("deploy/counters.conf"), "");
+        ServerSettings settings = ServerSettings.load(Path.of("deploy/orders.conf"), "");
         assertThat(settings.bootstrap()).isEqualTo(ServerSettings.BootstrapMode.MANUAL);
-        assertThat(read("counters.service")).contains("RequiresMountsFor=" + settings.directory());
+        assertThat(read("orders.service")).contains("RequiresMountsFor=" + settings.directory());
         assertThat(read("Dockerfile")).contains("COPY flotilla-" + ClusterServer.release());
     }
 
     @Test
     void serversFindANewAddressSoonAndTheirAbsenceIsAnAlert() throws IOException {
-        for (String file : List.of("Dockerfile", "counters.service")) {
+        for (String file : List.of("Dockerfile", "orders.service")) {
             assertThat(read(file))
-                    .contains("-Dsun.net.inetaddr.ttl=2", "-Djava.security.properties=/opt/counters/dns.security");
+                    .contains("-Dsun.net.inetaddr.ttl=2", "-Djava.security.properties=/opt/orders/dns.security");
         }
-        assertThat(read("Dockerfile")).contains("COPY deploy/dns.security /opt/counters/dns.security");
+        assertThat(read("Dockerfile")).contains("COPY deploy/dns.security /opt/orders/dns.security");
         assertThat(read("dns.security").lines()).contains("networkaddress.cache.negative.ttl=1");
-        assertThat(read("alerts.yml")).contains("expr: absent(up{job=\"counters\"})");
+        assertThat(read("alerts.yml")).contains("expr: absent(up{job=\"orders\"})");
     }
 
     @Test
     void monitorLeavesThePortOfTheNodeExporterFree() throws IOException {
-        String address = ServerSettings.load(Path.of("deploy/counters.conf"), "")
+        String address = ServerSettings.load(Path.of("deploy/orders.conf"), "")
                 .monitorAddress()
                 .orElseThrow();
         assertThat(address).doesNotEndWith(":9100");
@@ -98,9 +98,9 @@ class DeploymentFilesTest {
 
     @Test
     void clientReadsTheVariablesOfTheTool() {
-        var config = ClientEnvironment.load(Map.of("FLOTILLA_DEPLOYMENT", "counters", "FLOTILLA_SEEDS", "a:1, b:2"))
+        var config = ClientEnvironment.load(Map.of("FLOTILLA_DEPLOYMENT", "orders", "FLOTILLA_SEEDS", "a:1, b:2"))
                 .build();
-        assertThat(config.deployment() + config.seeds()).isEqualTo("counters[a:1, b:2]");
+        assertThat(config.deployment() + config.seeds()).isEqualTo("orders[a:1, b:2]");
         assertThatThrownBy(() -> ClientEnvironment.load(Map.of("FLOTILLA_CLIENT_CA", "ca.pem")))
                 .hasMessageContaining("set [FLOTILLA_CLIENT_CERT, FLOTILLA_CLIENT_KEY]");
     }

@@ -1,10 +1,10 @@
 # In the tutorial's project, with this folder copied into it:
 #   mvn -B compile dependency:copy-dependencies -DincludeScope=runtime
-#   docker build -f deploy/Dockerfile -t counters .
+#   docker build -f deploy/Dockerfile -t orders .
 FROM eclipse-temurin:17-jre
-COPY target/dependency /opt/counters/dependency
-COPY target/classes /opt/counters/classes
-COPY deploy/dns.security /opt/counters/dns.security
+COPY target/dependency /opt/orders/dependency
+COPY target/classes /opt/orders/classes
+COPY deploy/dns.security /opt/orders/dns.security
 # The tool, for the commands that work on a stopped server's volume.
 COPY flotilla-0.10.0 /opt/flotilla
 RUN mkdir /data && chown 10001:10001 /data
@@ -13,5 +13,5 @@ USER 10001:10001
 VOLUME /data
 EXPOSE 7001 7100
 # A replaced pod has a new address, but by default the JVM keeps the old one for 30 s, and a failed lookup for 10 s.
-ENTRYPOINT ["java", "-XX:+ExitOnOutOfMemoryError", "-Dsun.net.inetaddr.ttl=2", "-Djava.security.properties=/opt/counters/dns.security", "-cp", "/opt/counters/classes:/opt/counters/dependency/*", "Counters"]
-CMD ["/etc/counters/counters.conf"]
+ENTRYPOINT ["java", "-XX:+ExitOnOutOfMemoryError", "-Dsun.net.inetaddr.ttl=2", "-Djava.security.properties=/opt/orders/dns.security", "-cp", "/opt/orders/classes:/opt/orders/dependency/*", "io.flotilla.example.orders.tutorial.Server"]
+CMD ["/etc/orders/orders.conf"]

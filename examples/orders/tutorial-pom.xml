@@ -3,7 +3,7 @@
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>com.example</groupId>
-  <artifactId>counters</artifactId>
+  <artifactId>orders</artifactId>
   <version>1.0</version>
 
   <properties>
@@ -15,6 +15,7 @@
   <dependencies>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-server</artifactId><version>${flotilla.version}</version></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-shards</artifactId><version>${flotilla.version}</version></dependency>
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-json</artifactId><version>${flotilla.version}</version></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-rocksdb</artifactId><version>${flotilla.version}</version></dependency>
     <!-- Replaces Agrona 2, which needs a JVM flag. -->
     <dependency><groupId>org.agrona</groupId><artifactId>agrona</artifactId><version>1.23.1</version></dependency>

@@ -1,4 +1,4 @@
-package io.flotilla.example.counters;
+package io.flotilla.example.orders.tutorial;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,19 +10,17 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.agrona.DirectBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The tutorial shows the compiled code, and its commands print what it says. */
+/** The tutorial's commands print what it says. */
 class TutorialTest {
     private static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
-    private static final Path SOURCES = Path.of("src/main/java/io/flotilla/example/counters");
+    private static final Path PAGE = ROOT.resolve("raft-core/docs/start/tutorial.md");
     private static final Pattern BLOCK = Pattern.compile("(?s)```(\\w+)\n(.*?)```");
-    private static final Pattern CLASS = Pattern.compile("final class (\\w+)");
     private static final String ARCHIVE = "raft-core/cli/target/flotilla-" + ClusterServer.release() + ".tar.gz";
     private static final int FIRST_PORT = 7101;
 
@@ -32,24 +30,18 @@ class TutorialTest {
               [ "$2" = compile ] || return 0
               mkdir -p target/dependency
               for entry in ${TEST_CLASS_PATH//:/ }; do
-                case $entry in *.jar) cp "$entry" target/dependency ;; esac
+                case $entry in */org/springframework/* | */ch/qos/*) ;; *.jar) cp "$entry" target/dependency ;; esac
               done
-              javac -proc:none -d target/classes -cp 'target/dependency/*' src/main/java/*.java
+              javac -proc:none -d target/classes -cp 'target/dependency/*' $(find src -name '*.java')
             }
             """;
-
-    @Test
-    void tutorialShowsTheWholeSources() throws IOException {
-        assertThat(blocks("raft-core/docs/start/tutorial.md", "java"))
-                .containsExactly(source("Counters"), source("Count"));
-    }
 
     /** The tests of both tutorials run on the Agrona of this class path. */
     @Test
     void pomsOfTheTutorialsNameTheTestedAgrona() {
         String version = DirectBuffer.class.getPackage().getImplementationVersion();
 
-        for (String example : List.of("counters", "hello")) {
+        for (String example : List.of("orders", "hello")) {
             assertThat(ROOT.resolve("examples/" + example + "/tutorial-pom.xml"))
                     .content()
                     .contains("<artifactId>agrona</artifactId><version>" + version + "<");
@@ -65,10 +57,9 @@ class TutorialTest {
                 .exists();
         // The tutorial makes its folder beside the checkout.
         Path checkout = Files.createDirectory(directory.resolve("flotilla"));
-        for (String file : List.of(ARCHIVE, "examples/counters/tutorial-pom.xml")) {
-            Files.createDirectories(checkout.resolve(file).getParent());
-            Files.copy(ROOT.resolve(file), checkout.resolve(file));
-        }
+        Files.createDirectories(checkout.resolve(ARCHIVE).getParent());
+        Files.copy(ROOT.resolve(ARCHIVE), checkout.resolve(ARCHIVE));
+        Files.createSymbolicLink(checkout.resolve("examples"), ROOT.resolve("examples"));
         Path output = directory.resolve("output");
         ProcessBuilder shell = new ProcessBuilder("bash", "-ec", script())
                 .directory(checkout.toFile())
@@ -87,44 +78,27 @@ class TutorialTest {
         }
         assertThat(process.exitValue()).as("%s", Files.readString(output)).isZero();
         List<String> expected = new ArrayList<>();
-        blocks("raft-core/docs/start/tutorial.md", "text")
+        blocks(Files.readString(PAGE), "text")
                 .forEach(block -> expected.addAll(block.lines().toList()));
         assertThat(Files.readAllLines(output)).containsSubsequence(expected);
     }
 
     private static String script() throws IOException {
         StringBuilder script = new StringBuilder(MAVEN).append("trap 'kill -KILL $(jobs -p) || true' EXIT\n");
-        String page = Files.readString(ROOT.resolve("raft-core/docs/start/tutorial.md"));
+        String page = Files.readString(PAGE);
         List<Integer> ports = Ports.nonEphemeral(4);
         for (int i = 0; i < ports.size(); i++) {
             page = page.replace(":" + (FIRST_PORT + i), ":" + ports.get(i));
         }
-        for (MatchResult block : BLOCK.matcher(page).results().toList()) {
-            if (block.group(1).equals("sh")) {
-                script.append(block.group(2));
-            } else if (block.group(1).equals("java")) {
-                String name = CLASS.matcher(block.group(2))
-                        .results()
-                        .findFirst()
-                        .orElseThrow()
-                        .group(1);
-                script.append("cat > src/main/java/%s.java <<'END'\n%sEND\n".formatted(name, block.group(2)));
-            }
-        }
+        blocks(page, "sh").forEach(script::append);
         return script.toString();
     }
 
-    private static List<String> blocks(String page, String language) throws IOException {
-        return BLOCK.matcher(Files.readString(ROOT.resolve(page)))
+    private static List<String> blocks(String page, String language) {
+        return BLOCK.matcher(page)
                 .results()
                 .filter(block -> block.group(1).equals(language))
                 .map(block -> block.group(2))
                 .toList();
-    }
-
-    /** The file without its package, which the tutorial's project does not have. */
-    private static String source(String name) throws IOException {
-        String file = Files.readString(SOURCES.resolve(name + ".java"));
-        return file.substring(file.indexOf("import "));
     }
 }

@@ -1,9 +1,9 @@
-# For servers that Prometheus scrapes under the job name "counters".
+# For servers that Prometheus scrapes under the job name "orders".
 groups:
   - name: flotilla
     rules:
       - alert: FlotillaServerDown
-        expr: up{job="counters"} == 0
+        expr: up{job="orders"} == 0
         for: 30s
         labels: { severity: critical }
         annotations:
@@ -12,7 +12,7 @@ groups:
       # Discovery drops the target of a pod that is gone or has no address, so the rule above cannot see it. While one
       # server is left, it reports the others as problems.
       - alert: FlotillaNoServer
-        expr: absent(up{job="counters"})
+        expr: absent(up{job="orders"})
         for: 1m
         labels: { severity: critical }
         annotations:
