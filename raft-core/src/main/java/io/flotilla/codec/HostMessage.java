@@ -199,7 +199,7 @@ public sealed interface HostMessage {
     record GroupList(long store, GroupIdRanges groups) implements Bootstrap {}
 
     /**
-     * Asks what the receiver has of groups that the sender is about to bootstrap.
+     * Asks for the receiver's replicas of groups that the sender is about to bootstrap.
      *
      * @param worker the sender's step worker
      */

@@ -121,8 +121,8 @@ record PeerRecords(
     }
 
     /**
-     * Called when a peer has persisted a store incarnation of this host. A peer that can list its groups must do so
-     * first, because it may be down by the time this host bootstraps one of them.
+     * Called when a peer has persisted a store incarnation of this host. A peer that can list its groups must send that
+     * list first, because it may be down by the time this host bootstraps one of them.
      */
     void onPinnedBy(String hostId, long incarnation) {
         incarnations.onKnownBy(hostId, incarnation);

@@ -62,7 +62,7 @@ public final class LookupTask implements GroupWork {
     }
 
     /**
-     * Serves reads until {@code hasTime}, which is asked after each one, denies. A later call continues.
+     * Serves reads until {@code hasTime}, which is asked after each one, returns false. A later call continues.
      *
      * @return whether time is left, in which case all reads are served
      */

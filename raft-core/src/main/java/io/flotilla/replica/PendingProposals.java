@@ -22,7 +22,7 @@ final class PendingProposals {
      */
     private static final int SHEDDING_LATENCY_FACTOR = 3;
 
-    /** Those that an apply task is preparing, and those behind them. */
+    /** The proposals that an apply task is preparing, and those behind them. */
     private record Unprepared(ArrayDeque<Proposal> running, ArrayDeque<Proposal> queued) {}
 
     /** The proposals that are not appended yet, in order of arrival. */

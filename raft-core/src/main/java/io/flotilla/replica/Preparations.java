@@ -27,7 +27,9 @@ final class Preparations {
     /** Further proposals wait while those that are prepared and not applied hold this much memory. */
     private static final long MAX_PENDING_BYTES = 16 << 20;
 
-    /** Or while this many wait to be appended, because only an unprepared proposal can be shed. */
+    /**
+     * Further proposals also wait while this many wait to be appended, because only an unprepared proposal can be shed.
+     */
     private static final int MAX_WAITING_PROPOSALS = 1_024;
 
     private static final long APPEND_WITHIN_NS = 5_000_000_000L;

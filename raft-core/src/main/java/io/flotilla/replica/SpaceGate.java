@@ -101,8 +101,8 @@ final class SpaceGate {
     }
 
     /**
-     * A minority may use half of what a quorum keeps. A voter that has paused or stopped gains nothing from a refusal.
-     * An open reserve is for deletes, without which no disk would get room.
+     * A minority may use half of the free space that a quorum must keep. A voter that has paused or stopped gains
+     * nothing from a refusal. An open reserve is for deletes, without which no disk would get free space.
      */
     private boolean protectsMinority(ReserveUse use) {
         List<Long> nearlyPaused = voters(report ->

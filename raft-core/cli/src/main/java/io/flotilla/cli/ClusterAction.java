@@ -109,7 +109,7 @@ abstract class ClusterAction extends Action {
         return Duration.ofMillis(Math.max(1, left.toMillis()));
     }
 
-    /** The timeout of a question that prepares or accompanies the command's work. */
+    /** The timeout of a request that prepares or accompanies the command's work. */
     final Duration shortTimeout() {
         return timeout().compareTo(SHORT) < 0 ? timeout() : SHORT;
     }

@@ -376,7 +376,7 @@ final class KeyCommands {
             try {
                 return propose(shards, to, generated, payload);
             } catch (FlotillaException.Unsupported | FlotillaException.PermissionDenied e) {
-                // A service without request ids answers the first, and a server of release 0.7 the second.
+                // A service without request ids gives the first error, and a server of release 0.7 the second.
                 if (e.outcome() != Outcome.NOT_APPLIED
                         || (e instanceof FlotillaException.Unsupported
                                 && !String.valueOf(e.getMessage()).contains("has not enabled"))) {

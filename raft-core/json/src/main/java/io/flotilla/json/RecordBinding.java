@@ -137,7 +137,7 @@ final class RecordBinding implements Binding {
             }
         }
         for (Field field : fields.values()) {
-            // The writer has written all its fields, so this one may have been renamed.
+            // The writer has written all its fields, so a missing field may have been renamed.
             if (unknown != null && !seen[field.position] && defaults == Rules.Defaults.WRITTEN) {
                 throw Refusal.unknown("it has the unknown field " + Refusal.quote(unknown) + ", and lacks " + field.name
                         + "; keep the name of a renamed field with @StoredAs, or declare a removal with @Removed");

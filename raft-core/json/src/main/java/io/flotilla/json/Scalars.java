@@ -40,7 +40,7 @@ final class Scalars {
                             bytes -> Base64.getEncoder().encodeToString((byte[]) bytes),
                             Base64.getDecoder()::decode));
 
-    /** Their texts depend on the JDK's tables, so replicas could not agree on them. */
+    /** The texts of these types depend on the JDK's tables, so replicas could not agree on them. */
     private static final Map<Class<?>, Text> ENTITY_TEXTS = Map.of(
             ZonedDateTime.class,
                     text("a date and time such as 2030-01-31T12:00+01:00[Europe/Rome]", ZonedDateTime::parse),

@@ -28,7 +28,7 @@ final class ClockWatch {
 
     private final ServerParts server;
     private final LongSupplier wallClockMs;
-    /** Of the peers that have answered the last time, sorted by their value. */
+    /** The offsets to the peers that answered the last poll, sorted by their value. */
     private volatile List<Offset> offsets = List.of();
 
     ClockWatch(ServerParts server, LongSupplier wallClockMs) {

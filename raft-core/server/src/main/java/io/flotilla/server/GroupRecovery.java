@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
  * one replica is repaired, and all others stay stopped.
  */
 final class GroupRecovery {
-    /** Those of the eligible copies. */
+    /** The histories of the eligible copies. */
     final Histories histories;
 
     private final long id;

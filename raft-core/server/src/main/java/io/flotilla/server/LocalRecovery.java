@@ -70,7 +70,7 @@ record LocalRecovery(NodeHost host, ServerIdentity identity) {
             stopped.abandon(
                     changes.abandoned().stream().filter(discards::containsKey).toList());
             stopped.markDestroyed(changes.abandoned());
-            // These groups get no leader, which the other discarded copies wait for.
+            // The other discarded copies wait for a leader, but these groups never get one.
             for (long group : changes.abandoned()) {
                 if (discards.remove(group) != null) {
                     stopped.discard(group);

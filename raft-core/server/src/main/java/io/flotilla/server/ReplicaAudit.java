@@ -78,7 +78,10 @@ final class ReplicaAudit {
                 .toList();
     }
 
-    /** A rebuild copies the leader's state. So the advice names only replicas that are known to be the odd ones. */
+    /**
+     * A rebuild copies the leader's state. So the advice names only replicas that are known to differ from the
+     * majority.
+     */
     private static String describe(long group, List<String> servers) {
         return servers.isEmpty()
                 ? "no state is known to have a majority, so rebuild none. Start all servers, and run flotilla check"
@@ -210,7 +213,7 @@ final class ReplicaAudit {
         }
     }
 
-    /** A full disk fails it, so each later check tries again. */
+    /** A full disk fails the write, so each later check tries again. */
     private void store() {
         Map<Long, List<String>> now = new TreeMap<>(differences);
         try {

@@ -113,7 +113,7 @@ record RunningServers(ClusterId next, List<RunningPeer> others) {
                 + " if a proxy listens there, and try again";
     }
 
-    /** Only those that have answered. */
+    /** Only the servers that have answered. */
     private List<String> idsOf(Predicate<RunningPeer> wanted) {
         return others.stream()
                 .filter(peer -> peer.unresponsiveAt().isEmpty())

@@ -232,7 +232,7 @@ final class ServerIdentity implements ClusterGuard {
                     + " it seems to run on a copy of a directory of cluster " + id + "; stop the servers on copies, and"
                     + " restore a backup under a new deployment instead. If that recovery is the real one, stop server "
                     + settings.id();
-            report("copy of " + peer.hostId(), refusal); // the original keeps its own entry, and is no stranger
+            report("copy of " + peer.hostId(), refusal); // the original keeps its own entry, and stays a member
             return refusal;
         } else if (theirs != null && !ownGroups) {
             try {

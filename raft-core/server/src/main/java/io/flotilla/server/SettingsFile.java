@@ -51,7 +51,7 @@ final class SettingsFile {
             "check.interval",
             "log.budget.bytes");
 
-    /** An application of an earlier release may use the variables of these for itself. */
+    /** An application of an earlier release may use the variables of these settings for itself. */
     private static final List<String> SINCE_08 = List.of(
             "bootstrap", "monitor.listen", "election.timeout", "replace.after", "check.interval", "log.budget.bytes");
 

@@ -22,8 +22,8 @@ public interface Context<S extends Record> extends View<S> {
 
     /**
      * Deletes the state, and all rows, timers and index terms. Request ids, and pending messages and events, stay. The
-     * call fails if the id has more than about 200,000 rows, or 70,000 timers and terms; remove those over several
-     * calls first.
+     * call fails if the id has more than about 200,000 rows, or 70,000 timers and index terms; remove those over
+     * several calls first.
      */
     void delete();
 
@@ -71,7 +71,8 @@ public interface Context<S extends Record> extends View<S> {
     void cancelTimer(String name, Class<? extends Message> type);
 
     /**
-     * Lets {@link EntityClient#search} find this id by a term, until {@link #unindex}. It replaces the term's sort key.
+     * Lets {@link EntityClient#search} find this id by an index term, until {@link #unindex}. It replaces the term's
+     * sort key.
      *
      * @param term with the kind and a slash, at most 255 bytes in UTF-8
      */
@@ -85,7 +86,7 @@ public interface Context<S extends Record> extends View<S> {
     /** As {@link #index(String, SortKey)}, before all ids that have a sort key. */
     void index(String term);
 
-    /** Removes a term of this id, if it has it. */
+    /** Removes an index term of this id, if it has it. */
     void unindex(String term);
 
     /** Stores an event until the service's sink has accepted it. */

@@ -130,7 +130,7 @@ public final class EntityClient<E extends Entity<?>> {
      * stream.
      *
      * @param onRejected gets each rejected command, on the calling thread. A rejection is a result, so the report
-     * counts     it as applied
+     * counts it as applied
      */
     public <C extends Command<?>> LoadReport<C> load(
             Stream<KeyedCommand<C>> commands,

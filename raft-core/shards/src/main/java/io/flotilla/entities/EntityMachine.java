@@ -22,7 +22,7 @@ final class EntityMachine implements LeaderMachine {
     /** One kind, and the instance that has its handlers. */
     record Served(KindModel kind, Entity<?> entity) {}
 
-    /** What a routing key stands for. */
+    /** The kind and the id of a routing key. */
     private record Target(KindModel kind, Entity<?> entity, String id) {}
 
     private final SortedMap<String, Served> kinds;

@@ -98,7 +98,7 @@ final class KindModel {
         return name;
     }
 
-    /** The routing key of an id, or the stored form of a term. */
+    /** The routing key of an id, or the stored form of an index term. */
     String qualify(String text) {
         return name + "/" + Objects.requireNonNull(text, "an id or a term");
     }

@@ -117,7 +117,7 @@ public interface Partition extends PartitionReader, WriteView {
      * Deletes all rows, timers and index terms. Request ids, and events and messages that are pending, stay.
      *
      * <p>One call may delete about 200,000 small rows; the limit is 32 MiB, where a row counts as its key and 128
-     * bytes, and a timer or a term three times as much. Beyond that it deletes nothing, and throws {@link
+     * bytes, and a timer or an index term three times as much. Beyond that it deletes nothing, and throws {@link
      * IllegalArgumentException}. A timer that does not catch this is undone, and status names it. It runs again after a
      * minute, and then after ever longer waits of up to an hour. Use {@link #clearSome} for a key that can grow so
      * large.
@@ -131,8 +131,8 @@ public interface Partition extends PartitionReader, WriteView {
     }
 
     /**
-     * Deletes some of what {@link #clear} deletes, with about 1 MiB of heap: the timers, then the terms, then the rows
-     * in their order. To continue, set a timer afterwards. Other calls to this key can run between two steps.
+     * Deletes some of what {@link #clear} deletes, with about 1 MiB of heap: the timers, then the index terms, then the
+     * rows in their order. To continue, set a timer afterwards. Other calls to this key can run between two steps.
      *
      * @return true if nothing is left
      * @since 0.10

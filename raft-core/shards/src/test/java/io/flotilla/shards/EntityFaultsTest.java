@@ -229,7 +229,7 @@ class EntityFaultsTest extends ShardFaults {
 
     /** In memory, no start can look at the stored state. */
     @Test
-    void buildWithAMachineServesNothingAndHarmsNothing() {
+    void buildWithAStateMachineServesNothingAndHarmsNothing() {
         EntityClient<Job> jobs = start(false);
         cluster.await(jobs.call("a", new Job.Count(0)));
         Supplier<PartitionMachine> entities = cluster.machines;

@@ -45,7 +45,7 @@ class FenceTest {
     }
 
     @Test
-    void slowAttemptPassesManyReleasesOnlyInFormat4() {
+    void slowAttemptOutlastsManyReleaseRecordsOnlyInFormat4() {
         IntStream.rangeClosed(0, ReleaseLog.SLOTS).forEach(id -> deliverAndRelease(id, id + 1));
         assertThat(deliver(0, message(5_000))).containsExactly(Verdict.WAIT);
 
@@ -70,7 +70,7 @@ class FenceTest {
     }
 
     @Test
-    void forgettingAtAnyTimeOnlyRefusesAttempts() {
+    void trimmingTheReleaseLogAtAnyTimeOnlyRefusesAttempts() {
         apply(new Step.RaiseFormat(4).encode());
         deliverAndRelease(0, 3);
         deliverAndRelease(3, 6);
@@ -85,7 +85,7 @@ class FenceTest {
     }
 
     @Test
-    void logIsBoundedWithoutALeaderThatForgets() {
+    void releaseLogIsBoundedEvenIfNoLeaderTrimsIt() {
         apply(new Step.RaiseFormat(4).encode());
         int batch = 1_024;
         int rows = ReleaseLog.MAX_RELEASES / batch;

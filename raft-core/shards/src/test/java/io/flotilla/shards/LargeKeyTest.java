@@ -100,7 +100,7 @@ class LargeKeyTest extends ScriptedCluster {
     }
 
     @Test
-    void tooManyTermsCannotBeListedButCanBeClearedInSteps() {
+    void tooManyIndexTermsCannotBeListedButCanBeClearedInSteps() {
         cluster.bootstrap();
         run("big", "terms " + TOO_MANY_ROWS);
         assertThatThrownBy(() -> run("big", "list")).hasMessageContaining("too many to list");

@@ -117,7 +117,7 @@ class LastingBugsTest extends ShardFaults {
     }
 
     @Test
-    void wrongBuildTakesNoEvent() {
+    void wrongBuildConsumesNoEvent() {
         EntityClient<Job> jobs = start(false);
         cluster.await(jobs.call("a", new Job.Announce()));
         Supplier<PartitionMachine> entities = cluster.machines;
@@ -200,7 +200,7 @@ class LastingBugsTest extends ShardFaults {
     }
 
     @Test
-    void skipReleasesTheLaterTimers() {
+    void skippingAFailedTimerLetsTheLaterOnesFire() {
         EntityClient<Job> jobs = start(false);
         cluster.await(jobs.call("a", new Job.Plan("bug", 0)));
         cluster.await(jobs.call("a", new Job.Plan("behind", 100)));

@@ -68,7 +68,7 @@ class NeighboursTest {
     }
 
     @Test
-    void settlementsAndReleasesShareEntries() {
+    void settlementsAndReleaseRecordsShareEntries() {
         try (UnevenLoad load = new UnevenLoad(1, 12)) {
             Set<String> entries = new HashSet<>();
             load.cluster.around = (group, command, store, update) -> {
@@ -91,7 +91,7 @@ class NeighboursTest {
     }
 
     @Test
-    void leaderForgetsReleasesOnlyAfterTheTimeoutsOfAnAttempt() {
+    void leaderTrimsTheReleaseLogOnlyAfterTheTimeoutsOfAnAttempt() {
         try (UnevenLoad load = new UnevenLoad(1, 1)) {
             int[] logged = {0};
             load.cluster.around = (group, command, store, update) -> {

@@ -109,7 +109,7 @@ class ProblemDetailsTest {
 
     @ParameterizedTest
     @MethodSource("errors")
-    void errorHasItsStatusAndOnlyTheCallersOwnHasItsMessage(RuntimeException error, int status, String outcome)
+    void eachErrorHasItsStatusAndOnlyClientErrorsShowTheirMessage(RuntimeException error, int status, String outcome)
             throws Exception {
         routes.error = error;
         MockHttpServletResponse later = http.perform(
@@ -154,7 +154,7 @@ class ProblemDetailsTest {
     }
 
     @Test
-    void responseThatHasBegunIsBroken() {
+    void errorAfterTheFirstBytesBreaksTheResponse() {
         routes.error = new FlotillaException.Busy("reason");
 
         assertThatThrownBy(() -> call("/export")).hasCause(routes.error);

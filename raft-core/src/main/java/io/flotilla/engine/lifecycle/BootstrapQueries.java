@@ -15,14 +15,14 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks peers what they have of groups: batches the questions, limits those in flight, repeats them, and gives up on a
- * peer that is down. Owned by the step worker.
+ * Asks peers about their replicas of given groups: batches the requests, limits those in flight, repeats them, and
+ * gives up on a peer that is down. Owned by the step worker.
  */
 public final class BootstrapQueries {
     /** Per peer. The queries take 128 KiB then, and travel outside flow control. */
     private static final int MAX_GROUPS_IN_FLIGHT = 8192;
 
-    /** A question about one group. For each host that is asked, exactly one of the callbacks follows. */
+    /** A request about one group. For each host that is asked, exactly one of the callbacks follows. */
     interface Question {
         BootstrapQuery.Group group();
 
@@ -34,12 +34,12 @@ public final class BootstrapQueries {
 
     private record Batch(BootstrapQuery query, List<Question> questions, long sentNs) {}
 
-    /** The pending questions to one host. */
+    /** The pending requests to one host. */
     private static final class Pending {
         final ArrayDeque<Question> queued = new ArrayDeque<>();
         final Map<Long, Batch> inFlight = new TreeMap<>();
         int groupsInFlight;
-        /** The protocol time of the last answer, or of the first question. */
+        /** The protocol time of the last answer, or of the first request. */
         long progressNs;
 
         Pending(long nowNs) {
@@ -71,7 +71,7 @@ public final class BootstrapQueries {
                 .add(question);
     }
 
-    /** Sends the queued questions, and ends those that will get no answer. */
+    /** Sends the queued requests, and ends those that will get no answer. */
     void flush() {
         if (byHost.isEmpty()) {
             return;

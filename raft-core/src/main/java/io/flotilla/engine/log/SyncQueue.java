@@ -28,7 +28,7 @@ final class SyncQueue {
 
     private static final long MAX_WAIT_NS = 60_000_000_000L;
 
-    /** Unused turns are kept for one round of compactions, because a round queues all its syncs at once. */
+    /** Unused sync slots are kept for one round of compactions, because a round queues all its syncs at once. */
     private static final long SAVED_NS = 5_000_000_000L;
 
     private final ArrayDeque<Replica> urgent = new ArrayDeque<>();

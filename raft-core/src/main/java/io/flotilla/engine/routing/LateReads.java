@@ -93,7 +93,7 @@ final class LateReads {
         sweptIds[0] = nextRequestId;
     }
 
-    /** Trusts only what a host says about itself, because a third one may know an earlier leader. */
+    /** Trusts a host only about its own leadership, because a third host may know an earlier leader. */
     void onLookupResponse(HostMessage.LeaderLookupResponse response, String fromHost) {
         boolean leads = response.leaderHost().equals(fromHost);
         for (long requestId : late.getOrDefault(response.groupId(), List.of())) {

@@ -65,7 +65,7 @@ public interface GroupEvents {
         action.run();
     }
 
-    /** Answers what this host has of groups that a peer is about to bootstrap. Called on a step worker. */
+    /** Describes this host's replicas of groups that a peer is about to bootstrap. Called on a step worker. */
     default List<HostMessage.BootstrapAnswer.Known> knownGroups(List<HostMessage.BootstrapQuery.Group> groups) {
         return List.of();
     }

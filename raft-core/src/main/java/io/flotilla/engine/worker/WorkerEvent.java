@@ -108,9 +108,9 @@ public sealed interface WorkerEvent {
     /** A peer with this store asks for the groups that this host has without it. */
     record GroupListQueried(long store, String fromHost) implements WorkerEvent {}
 
-    /** A peer asks what this host has of the groups that the peer is about to bootstrap. */
+    /** A peer asks for this host's replicas of the groups that the peer is about to bootstrap. */
     record BootstrapQueried(HostMessage.BootstrapQuery query, String fromHost) implements WorkerEvent {}
 
-    /** A peer has answered what it has of the groups that this host is about to bootstrap. */
+    /** A peer has described its replicas of the groups that this host is about to bootstrap. */
     record BootstrapAnswered(HostMessage.BootstrapAnswer answer, String fromHost) implements WorkerEvent {}
 }

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * Replaces members that may never become active. Thread safe. There are three cases:
  *
  * <ul>
- *   <li>The replica was deleted, or one of another group with its id.
+ *   <li>The replica was deleted, or the host has deleted a replica of another group with this id.
  *   <li>The host was wiped, and the replica was never created there.
  *   <li>The host was wiped, and the replica waits for a member that cannot accept the new store.
  * </ul>

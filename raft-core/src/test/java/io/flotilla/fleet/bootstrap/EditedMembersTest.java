@@ -91,7 +91,7 @@ class EditedMembersTest {
     }
 
     @Test
-    void sparseIdsAreAllAwaited() {
+    void bootstrapWaitsForEachSparseIdOfAHostThatIsDown() {
         open(1);
         LongStream.rangeClosed(1, 1_100).forEach(i -> bootstrap(10 * i, ALONE, 1));
         fleet.await(fleet.host(1).propose(11_000, COMMAND, TIMEOUT));
@@ -240,7 +240,7 @@ class EditedMembersTest {
     }
 
     @Test
-    void hostThatHearsNoQueriesIsSkipped() {
+    void hostThatReceivesNoQueriesIsSkipped() {
         open(1, 2, 3);
         stage.runFor(2_000);
         stage.setLoss("h1", "h3", 100);

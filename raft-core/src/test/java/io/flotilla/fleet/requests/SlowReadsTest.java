@@ -77,7 +77,7 @@ class SlowReadsTest {
 
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "LEADER")
-    void frozenLeaderIsLeft(Caller caller) {
+    void readMovesAwayFromAFrozenLeader(Caller caller) {
         var reader = reader(caller);
 
         fleet.stage.world().host(1).pause(HOUR_MS * 1_000_000);
@@ -88,7 +88,7 @@ class SlowReadsTest {
     /** Its transport still sends receipts, so it is not silent. */
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "LEADER")
-    void leaderWithHungStepWorkersIsLeft(Caller caller) {
+    void readMovesAwayFromALeaderWithHungStepWorkers(Caller caller) {
         var reader = reader(caller);
 
         fleet.stage.hang("h1", IntStream.range(0, 8).mapToObj(i -> "step-" + i).toArray(String[]::new));
@@ -99,7 +99,7 @@ class SlowReadsTest {
     /** It still answers its caller's probes. */
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "LEADER")
-    void leaderWithoutItsFollowersIsLeft(Caller caller) {
+    void readMovesAwayFromALeaderWithoutFollowers(Caller caller) {
         var reader = reader(caller);
 
         fleet.mute(1, 2);

@@ -45,7 +45,7 @@ final class Garbage {
         this.unknown = hasEarlierFiles;
     }
 
-    /** For how many tombstones the next deletion stands; 0 if it need not be measured. */
+    /** The sampling weight of the next deletion, in tombstones; 0 if it need not be measured. */
     synchronized int nextWeight() {
         if (tombstones < MEASURED) {
             return 1;
@@ -74,8 +74,8 @@ final class Garbage {
     }
 
     /**
-     * Requests the ranges that have earned all the compactions that they cause: each those of its own files and the
-     * files above them, and together those that follow their one flush. Call periodically.
+     * Requests the ranges whose garbage outweighs the compactions that they cause. Each range must outweigh its own
+     * files and those above them, and all together the compactions after their one flush. Call periodically.
      */
     void requestWorthwhile(Supplier<Levels> files, long memtableBytes) {
         boolean hurried = beginPeriod();
@@ -120,7 +120,7 @@ final class Garbage {
         return ranges;
     }
 
-    /** Lost time is worth only itself. Space is worth more, where it is half of its own files. */
+    /** The time that scans have lost counts once. Dead bytes count more if they are half of their files. */
     private boolean isWorthwhile(Span range, Levels levels, int level, long memtableBytes, boolean hurried) {
         long freed = hidden.bytesIn(range);
         boolean freesMuch = freed >= MIN_BYTES

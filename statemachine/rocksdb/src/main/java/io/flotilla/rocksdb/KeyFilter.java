@@ -55,7 +55,7 @@ final class KeyFilter {
     private static final int MIN_WORDS = 8;
     private static final int MAX_WORDS = 1 << 27;
 
-    /** A filter that has answered no get for this many looks, about ten minutes, gives its heap back. */
+    /** A filter that has answered no get for this many periodic checks, about ten minutes, gives its heap back. */
     static final int MAX_IDLE_LOOKS = 1_200;
 
     // What a scan passes in the time of one get, and the least number of gets that start one.

@@ -18,7 +18,7 @@ final class Spans {
     synchronized void add(Span span) {
         spans.merge(span.low(), span, Span::plus);
         if (spans.size() > MAX_SPANS) {
-            // Only light neighbors merge, so that no span grows over much of the sum. At most half remain.
+            // Only small neighbors merge, so that no span grows over much of the sum. At most half remain.
             long limit = 1 + 4 * sum(spans.values()) / MAX_SPANS;
             List<Span> all = all();
             spans.clear();

@@ -35,7 +35,7 @@ class DescriptorsTest {
     }
 
     @Test
-    void newDatabasesLeaveRoomForTheirTables() {
+    void newDatabasesLeaveDescriptorsForTheirTables() {
         assertThat(openUntilRefused(true, 5))
                 .isInstanceOf(IOException.class)
                 .hasMessageContainingAll("of its 4096 file descriptors", "ulimit -n");

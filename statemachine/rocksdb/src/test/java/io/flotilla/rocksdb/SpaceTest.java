@@ -140,7 +140,7 @@ class SpaceTest extends Replicas {
     }
 
     @Test
-    void reclaimWaitsUntilItHasEarnedTheRewriteOfColdRows() throws Exception {
+    void reclaimWaitsUntilItsGarbageOutweighsTheRewriteOfColdRows() throws Exception {
         RocksDbStores stores = stores(options -> {});
         Replica replica = open(stores, "a");
         replica.fill(0, 300, LARGE);

@@ -33,8 +33,8 @@ public interface Preparation {
     /**
      * Puts other bytes into the log in place of the current command.
      *
-     * @param command at most {@code Limits.MAX_PAYLOAD_BYTES}; the engine takes over the array
-     * @param ticket above all earlier tickets of this term
+     * @param command at most {@code Limits.MAX_PAYLOAD_BYTES}; the engine owns the array afterwards
+     * @param ticket a sequence number, above all earlier ones of this term
      * @param heldBytes the heap that the state machine keeps for the replacement until that is applied
      */
     void replace(byte[] command, long ticket, long heldBytes);

@@ -82,12 +82,12 @@ public final class BulkLoad<C, R> {
     /** The keys with a command that may still apply, late or in a repeated load. Later commands must not pass it. */
     private final Set<String> interrupted = new HashSet<>();
 
-    /** The commands that wait only for the share. */
+    /** The commands that wait only for capacity in the load's share. */
     private final ArrayDeque<Call> ready = new ArrayDeque<>();
     /** By group: when it has last applied a command of this load. */
     private final Map<Long, Long> appliedMs = new HashMap<>();
 
-    /** One object, so that the share notes a waiting load once. */
+    /** One callback object, so that the share registers a waiting load only once. */
     private final Runnable wake = this::requestAdvance;
     /** The failure that has shown an outage; null while the load continues. */
     private @Nullable FlotillaException outage;

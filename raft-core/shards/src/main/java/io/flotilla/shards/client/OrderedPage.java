@@ -38,7 +38,7 @@ final class OrderedPage {
      * The keys with these hashes that follow a position.
      *
      * @param after null for the start of the page
-     * @param sinceMs when the request began that has left this part over
+     * @param sinceMs the start of the request that did not reach this part
      */
     @SuppressWarnings("ArrayRecordComponent") // the parts are disjoint, so each equals only itself
     private record Part(Ranges hashes, byte @Nullable [] after, long sinceMs) {}

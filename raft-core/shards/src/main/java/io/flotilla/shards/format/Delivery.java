@@ -48,7 +48,8 @@ public record Delivery(long group, int repairs, long fence, List<Item> items) {
     /**
      * @param receiver the state of the group after the attempt
      * @param tookMs how long the answering replica has needed. It differs between replicas, so it is never stored
-     * @param busyMs the sum of those times since that replica has started; {@link #UNKNOWN} below format 4
+     * @param busyMs the total time that the replica has spent on deliveries since its start; {@link #UNKNOWN} below
+     * format 4
      */
     public record Answer(Receiver receiver, List<Verdict> verdicts, long tookMs, long busyMs) {
         public static final long UNKNOWN = -1;
@@ -100,7 +101,7 @@ public record Delivery(long group, int repairs, long fence, List<Item> items) {
 
     /**
      * Joins attempts with the same group and repair count. The result has the lowest fence, and all messages before all
-     * releases; {@code Inbox} explains why safety needs both.
+     * release records; {@code Inbox} explains why safety needs both.
      */
     public static Delivery join(List<Delivery> parts) {
         List<Item> messages = new ArrayList<>();

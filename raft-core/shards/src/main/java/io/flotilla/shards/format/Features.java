@@ -18,8 +18,8 @@ package io.flotilla.shards.format;
  * members.
  *
  * <p><b>Format 4</b> is turned on in the same way, by a further bit and {@code Step.RaiseFormat}. A rejected message
- * then returns to its sender, a receiver keeps its log of releases by age, and a call that needs heap in proportion to
- * its key is refused. Until then, entries do what they did in release 0.9, so no command waits for it.
+ * then returns to its sender, a receiver keeps its log of deleted receipts by age, and a call that needs heap in
+ * proportion to its key is refused. Until then, entries do what they did in release 0.9, so no command waits for it.
  *
  * <p><b>Recorded calls</b> are chosen when a service is created. Each group gets format 4 and {@code Step.RecordCalls}
  * before its first keys. What an entry does depends on that stored flag alone, and never on the build.

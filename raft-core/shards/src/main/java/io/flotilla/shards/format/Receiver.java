@@ -4,7 +4,7 @@ package io.flotilla.shards.format;
  * The state of a receiving group, which a relay records before it reads the messages for that group.
  *
  * @param repairs the group's repair count
- * @param fence the position of the group's last batch of releases
+ * @param fence the position of the group's last batch of release records
  * @param served the hashes for which it takes messages, as a set; empty unless it is reconciled and has format 3
  * @param version a lower bound of the application version that the group requires
  */

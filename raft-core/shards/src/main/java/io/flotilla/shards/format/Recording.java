@@ -5,7 +5,7 @@ import java.util.List;
 /**
  * What one call of the application has read and done on the leader. It is part of format 4.
  *
- * @param ticket names it to the leader that has made it. No state depends on it
+ * @param ticket the leader's sequence number for this recording. No state depends on it
  * @param commandDigest of the command's canonical form; empty without a request id
  * @param result in its {@link Envelope}; empty if the call has not run, because the leader took it for a repetition
  * @param reads see {@link RecordedReads}
@@ -28,9 +28,9 @@ public record Recording(
         SET_TIMER,
         /** The name. */
         CANCEL_TIMER,
-        /** The term, and its sort key, which is empty for none. */
+        /** The index term, and its sort key, which is empty for none. */
         INDEX,
-        /** The term. */
+        /** The index term. */
         UNINDEX,
         /** The event. */
         EMIT,

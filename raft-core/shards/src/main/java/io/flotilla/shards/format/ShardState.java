@@ -245,7 +245,10 @@ public final class ShardState {
         return epoch != 0;
     }
 
-    /** Whether the group is known to be for the other kind of application. A group without keys may still change. */
+    /**
+     * Whether the group is known to have entities while this build has a state machine, or the reverse. A group without
+     * keys may still change.
+     */
     public boolean contradicts(boolean applicationIsRecorded) {
         return recordsCalls != applicationIsRecorded && (recordsCalls || held().sizeOf(Ranges.IN) > 0);
     }

@@ -43,7 +43,7 @@ public interface LeaderWork extends MeasuredWrites.Listener {
     /** Follows each batch of entries in a group that records its calls: whether timers wait for the leader. */
     default void onTimersDue(boolean due) {}
 
-    /** The group's state is for the other kind of application. */
+    /** The group has entities while this build has a state machine, or the reverse. */
     default void onOtherApplication(String problem) {}
 
     /** Called once. */

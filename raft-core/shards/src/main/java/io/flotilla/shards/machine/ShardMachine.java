@@ -473,7 +473,7 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
                     + "; deploy that build, and run flotilla require-version " + header.version()));
         }
         HiddenRows hidden = new HiddenRows(store, entry);
-        // Until then, a replica of release 0.7 could not apply it.
+        // Until the features are on, a replica of release 0.7 could not apply the command.
         Result result = header.isExtended() && !Opcode.EXTENDED.isEnabledIn(state)
                 ? null
                 : callsOf(state, recorded, entry)

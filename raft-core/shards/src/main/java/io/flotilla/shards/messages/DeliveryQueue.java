@@ -21,7 +21,7 @@ import java.util.function.IntSupplier;
  * the time of one entry: each takes what the others leave, but at least an equal share. Thread safe.
  */
 final class DeliveryQueue {
-    /** Releases wait this long for a message to the same group. */
+    /** Release records wait this long for a message to the same group. */
     static final long RELEASE_AFTER_MS = 300;
 
     private static final int FIRST_LIMIT = 8;

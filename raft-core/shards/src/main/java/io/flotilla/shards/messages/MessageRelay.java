@@ -41,7 +41,9 @@ public final class MessageRelay {
     private static final long GATHER_MS = 5;
     /** Keys take {@link Turns} once a rotation over the pairs has lasted this long. */
     private static final long BACKLOG_MS = 300;
-    /** The turns outlast a backlog by this long, because a new schedule must read all pending messages. */
+    /**
+     * The round-robin schedule outlasts a backlog by this long, because a new schedule must read all pending messages.
+     */
     private static final long KEEP_TURNS_MS = 5_000;
 
     /** A key's turn waits for the read and the settlement of a page for each group, so those pages are shorter. */
@@ -102,7 +104,7 @@ public final class MessageRelay {
     private final ReleaseExpiry expiry;
     private final ParkedMessages parked;
 
-    /** The outbox entries of the releases in flight, and of the items whose verdicts are not stored yet. */
+    /** The outbox entries of the release records in flight, and of the items whose verdicts are not stored yet. */
     private final Set<ByteBuffer> claimed = ConcurrentHashMap.newKeySet();
 
     // By receiving group, and guarded by this. Both maps have only the groups with pending work.
@@ -267,7 +269,7 @@ public final class MessageRelay {
                 Receiver before = Objects.requireNonNull(noted.get(to));
                 channel.rotationBeganMs = channel.cursor.isStart() ? nowMs : channel.rotationBeganMs;
                 if (page.mayWait() && !channel.cursor.isStart()) {
-                    channel.cursor = page.nextCursor(); // the releases travel with the first pairs
+                    channel.cursor = page.nextCursor(); // release records travel with the first pairs
                     pauseMs = 0;
                 } else if (page.items().isEmpty()) { // all its pairs are parked or claimed
                     channel.cursor = page.nextCursor();
@@ -294,7 +296,7 @@ public final class MessageRelay {
         });
     }
 
-    /** Sends a page without messages. The channel stays free, because releases have no order. */
+    /** Sends a page without messages. The channel stays free, because release records have no order. */
     private void release(Receivers receivers, long to, Receiver noted, Outbox.Page page) {
         List<ByteBuffer> entries = page.entries(any -> true);
         claimed.addAll(entries);
@@ -324,7 +326,7 @@ public final class MessageRelay {
         });
     }
 
-    /** Parks the messages whose handler has failed. Returns false if none has found room. */
+    /** Parks the messages whose handler has failed. Returns false if no message could be parked. */
     private boolean park(Outbox.Page page, List<Delivery.Verdict> verdicts) {
         Iterator<ByteBuffer> entries =
                 page.entries(i -> verdicts.get(i).hasFailed()).iterator();

@@ -302,7 +302,7 @@ public final class HiddenKeys {
         return new byte[] {TABLE, RELEASES, (byte) slot};
     }
 
-    /** The row of the releases that have raised the fence to this number. */
+    /** The row of the release records that have raised the fence to this number. */
     public static byte[] releases(long fence) {
         return ByteBuffer.allocate(TABLE_BYTES + Long.BYTES)
                 .put(TABLE)

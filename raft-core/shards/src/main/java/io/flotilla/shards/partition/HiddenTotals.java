@@ -39,7 +39,7 @@ public final class HiddenTotals {
     /** Whether the group has ever sent or received a message. */
     public boolean usesMessages;
 
-    /** Rises with each batch of releases; see {@link Inbox}. */
+    /** Rises with each batch of release records; see {@link Inbox}. */
     public long fence;
     /** An attempt that has noted a lower {@link #fence} is refused. */
     long horizon;

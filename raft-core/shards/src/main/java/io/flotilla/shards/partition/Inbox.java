@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li>The receiver stores a receipt with each message, in the same entry. The receipt moves with its key, and gives a
  *       repetition the first verdict.
- *   <li>Only a release deletes a receipt, and a relay sends one only from a stored release record. So a linearizable
+ *   <li>Only a release record deletes a receipt, and a relay sends only stored release records. So a linearizable
  *       read of the sender that begins after the deletion does not find the message pending.
  *   <li>A relay notes the {@link Receiver} before that read, and sends only to the hashes that it served. So an attempt
  *       that still has the message has noted a fence from before the deletion, or a group from before the key came.
@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>A clock only chooses when the start rises. A start that rises early refuses more attempts, and the relay
  *       repeats each with a new fence and a new read. So time decides progress, and never safety.
  *   <li>An attempt that {@linkplain Delivery#join joins} several reads has the lowest of their fences, so rules 4 and 5
- *       stop all that they would stop in its parts. Its messages precede its releases, so each finds the receipt that
- *       the same entry deletes.
+ *       stop all that they would stop in its parts. Its messages precede its release records, so each finds the receipt
+ * that       the same entry deletes.
  * </ol>
  *
  * <p><b>Order.</b> For each pair of keys, an attempt starts at the oldest pending message that the receiver is not

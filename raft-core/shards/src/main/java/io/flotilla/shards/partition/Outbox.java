@@ -140,7 +140,7 @@ public final class Outbox {
             return byTurns || isFull();
         }
 
-        /** Whether it has only a few releases, and so need not be sent at once. */
+        /** Whether the page has only a few release records, and so need not be sent at once. */
         public boolean mayWait() {
             return messages == 0 && !isInBacklog();
         }

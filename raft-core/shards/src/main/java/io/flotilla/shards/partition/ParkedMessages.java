@@ -44,7 +44,7 @@ public final class ParkedMessages {
         return empty;
     }
 
-    /** Records that the message of an outbox entry has failed. Returns false if there is no room for it. */
+    /** Records that the message of an outbox entry has failed. Returns false if the table is full. */
     public synchronized boolean park(byte[] entry, String failure) {
         long id = fingerprint(entry);
         Pause last = pauses.remove(id);

@@ -58,12 +58,12 @@ public class PartitionView implements PartitionReader {
         return names(HiddenKeys.TERM);
     }
 
-    /** Has the most heap that the call may need. */
+    /** Returns an estimate whose limit is the most heap that the call may need. */
     HeapEstimate newEstimate(KeyTooLarge.Call call) {
         return new HeapEstimate(ShardLimits.DEFAULT.heapBytesPerCall());
     }
 
-    /** Returns how many of the first timers or terms fit into the estimate. */
+    /** Returns how many of the first timers or index terms fit into the estimate. */
     final int countHidden(byte kind, HeapEstimate heap) {
         byte[] start = hiddenStart(kind);
         return heap.add(store, start, ReadView.prefixEnd(start), HeapEstimate.KEYS_PER_HIDDEN_ROW);

@@ -60,7 +60,7 @@ public final class RecordedTimers {
                         .toList();
     }
 
-    /** Whether any key of the group has a queue. */
+    /** Whether any key of the group has timers that wait behind a failed one. */
     public static boolean hasQueues(ReadView store) {
         return !store.scan(HiddenKeys.queuesStart(), ReadView.prefixEnd(HiddenKeys.queuesStart()), 1)
                 .isEmpty();

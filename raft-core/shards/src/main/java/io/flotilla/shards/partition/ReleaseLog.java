@@ -10,8 +10,9 @@ import java.util.function.IntConsumer;
  * The fingerprints of the receipts that a group has deleted, in one row for each log entry. It is complete for all
  * fences from its {@link #start}; {@link Inbox} has the safety argument.
  *
- * <p>In format 4 the fence counts releases, and a row stays until the leader finds it old, or {@value #MAX_RELEASES}
- * releases have followed. In format 3 the fence counts rows, of which the last {@value #SLOTS} stay.
+ * <p>In format 4 the fence counts release records, and a row stays until the leader finds it old, or
+ * {@value #MAX_RELEASES} releases have followed. In format 3 the fence counts rows, of which the last {@value #SLOTS}
+ * stay.
  */
 public record ReleaseLog(WriteView store, HiddenRows hidden, boolean format4) {
     /** It is part of format 3, so it must not change. */
@@ -34,7 +35,7 @@ public record ReleaseLog(WriteView store, HiddenRows hidden, boolean format4) {
         }
     }
 
-    /** The lowest fence after which the log has all releases, given the group's fence. */
+    /** The lowest fence after which the log has all deleted receipts, given the group's fence. */
     long start(long fence) {
         if (!format4) {
             return fence - SLOTS;

@@ -27,9 +27,9 @@ final class DueTimers {
 
     private enum KeyState {
         RUNS,
-        /** Its timers join its queue. */
+        /** The key's further timers join its queue. */
         QUEUES,
-        /** A pending call concerns one of its timers, so the next entry decides. */
+        /** A pending call concerns one of the key's timers, so the next entry decides. */
         WAITS
     }
 

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 /** The recordings of one command that is being prepared. It ends where its entry would be too large or too slow. */
 final class EntryDraft {
     /**
-     * Applying takes no further item after a megabyte of writes, and an item that waits spoils its key's later ones.
+     * Applying takes no further item after a megabyte of writes, and an item that waits invalidates its key's later
+     * recordings.
      */
     private static final long MAX_WRITTEN_BYTES = 768 << 10;
     /** About what a change, or the bookkeeping of a call, writes beside its own bytes. */

@@ -55,7 +55,7 @@ final class Overlay {
         }
     }
 
-    /** This recording has taken effect, and so no earlier one still can. */
+    /** Called when a recording has taken effect. No earlier recording can take effect afterwards. */
     void onReplayed(long ticket) {
         dropBefore(ticket);
         if (!pending.isEmpty() && pending.element().ticket == ticket) {

@@ -27,7 +27,7 @@ import java.util.function.LongSupplier;
 /**
  * Prepares the commands of one group while its replica leads: runs the application for each command, message, returned
  * message and timer, and puts the recordings in their place. It leaves out the calls that applying would not reach, so
- * that they do not spoil the {@link Overlay}. Only the apply task uses it.
+ * that they do not invalidate the {@link Overlay}. Only the apply task uses it.
  */
 public final class Preparer {
     /** The most timers of one entry. */

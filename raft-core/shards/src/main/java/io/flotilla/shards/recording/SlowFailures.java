@@ -23,7 +23,7 @@ final class SlowFailures {
     private record Failure(byte[] result, long untilMs, long seenMs) {}
 
     private final LongSupplier clockMs;
-    /** Small, because each entry has cost a second. */
+    /** The map stays small, because each of its entries has cost a second. */
     private final Map<ByteBuffer, Failure> byRow = new HashMap<>();
 
     private long pausedUntilMs = Long.MIN_VALUE;

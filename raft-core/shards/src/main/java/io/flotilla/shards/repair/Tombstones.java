@@ -60,7 +60,7 @@ public final class Tombstones {
             return false;
         }
         try {
-            host.staleRead(group, Opcode.STATE.toBytes()); // without a replica, it fails at once and says why
+            host.staleRead(group, Opcode.STATE.toBytes()); // without a replica, the call fails at once and says why
             return false;
         } catch (FlotillaException.GroupDestroyed e) {
             return true;

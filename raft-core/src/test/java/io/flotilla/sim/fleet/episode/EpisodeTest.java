@@ -48,7 +48,7 @@ class EpisodeTest {
 
     @ParameterizedTest
     @EnumSource
-    void replicaReturnsOnceItsDiskHasRoom(FullStateDisks.Kind kind) {
+    void replicaRestartsOnceItsDiskHasFreeSpace(FullStateDisks.Kind kind) {
         forEachSeed(seed -> FullStateDisks.run(seed, kind));
     }
 

@@ -34,7 +34,7 @@ class SyncPaceTest {
     }
 
     @Test
-    void thousandsSyncAboutOnceAMinuteAndEvenlyUnlessASyncFreesMuch() {
+    void thousandsOfGroupsSyncEvenlyOnceAMinuteUnlessASyncFreesMuchLog() {
         start(2_400);
         writeFor(3, 8);
         Arrays.fill(syncs, 0);

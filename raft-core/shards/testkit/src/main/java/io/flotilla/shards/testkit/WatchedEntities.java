@@ -58,7 +58,7 @@ record WatchedEntities(LeaderMachine machine, BiConsumer<String, Throwable> onBu
         try {
             call.run();
         } catch (FlotillaException.Rejected | FlotillaException.Unsupported e) {
-            throw e; // the second must end with the deploy, or its message stays undelivered
+            throw e; // an Unsupported must end with the deploy, or its message stays undelivered
         } catch (Exception | Error e) {
             onBug.accept(what + " of key \"" + new String(partition.key(), UTF_8) + "\" threw " + e, e);
             throw e;

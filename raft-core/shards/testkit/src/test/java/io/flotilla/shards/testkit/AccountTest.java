@@ -75,7 +75,7 @@ class AccountTest {
 
     @Tag("slow")
     @Test
-    void serversKeepARandomIdSurviveABugAndRefuseAMachine() {
+    void serversKeepARandomIdSurviveABugAndRefuseAStateMachine() {
         AtomicReference<Supplier<? extends PartitionMachine>> build = new AtomicReference<>(BANK);
         try (var cluster = LocalCluster.start(
                 3,
