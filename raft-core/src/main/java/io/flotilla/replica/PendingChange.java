@@ -286,7 +286,8 @@ final class PendingChange {
         if (accepted && !pending.isEmpty()) {
             return String.join(", ", pending) + "; it stays pending until every new voter and a majority of "
                     + newVoters
-                    + " have caught up and restored any snapshot; start those hosts, or cancel it with the opposite change";
+                    + " have caught up and restored any snapshot; start those hosts and their joining replicas,"
+                    + " or cancel it with the opposite change";
         }
         return "it needs a leader and a majority of " + current.voters().values();
     }
