@@ -90,7 +90,7 @@ enum Mistake {
     TAKE_DROPS_MESSAGES(Bank.IN_ORDER, 4),
 
     /** A message gets a new id when it moves, so its release misses the receipt. */
-    TAKE_RENAMES_MESSAGES(Bank.NO_IDS_LEFT, 6),
+    TAKE_RENAMES_MESSAGES(Bank.NO_IDS_LEFT, 2),
 
     /** A receiver forgets an id before the sender has released it. */
     RECEIVER_FORGETS_IDS(Bank.ONCE, 4),
@@ -105,10 +105,10 @@ enum Mistake {
     KEYS_TAKE_NO_TURNS(NeighboursEpisode.BOUNDED, 4),
 
     /** A target sends the messages that it takes in reverse. */
-    TAKE_REVERSES_MESSAGES(Bank.IN_ORDER, 4),
+    TAKE_REVERSES_MESSAGES(Bank.IN_ORDER, 6),
 
     /** A receiver stores the id of a refused message without the refusal. */
-    RECEIPT_FORGETS_REFUSAL(Bank.TOTAL, 4),
+    RECEIPT_FORGETS_REFUSAL(Bank.TOTAL, 8),
 
     /** A held group delivers and settles. */
     HOLD_IS_IGNORED(Bank.CUT, 2),
