@@ -332,7 +332,7 @@ record StatusPoll(ServerParts server, LocalReport local) {
                 && Stream.concat(found.system.stream(), found.groups.stream()).allMatch(StatusPoll::runs);
     }
 
-    /** After a recovery or a repair, the registry lacks the groups that only other copies of it have listed. */
+    /** A repaired registry may lack groups that only the lost servers knew. */
     private boolean mayHaveForgottenGroups(Found found) {
         ClusterId cluster = server.identity().id();
         return (cluster != null && cluster.generation() > 0)

@@ -225,7 +225,7 @@ public final class MessageRelay {
                 .thenCompose(any -> receivers.host().reads().linearizable(group, query, receivers.timeout()))
                 .thenApply(read -> {
                     task.holdOff(GATHER_MS);
-                    // Without an answer, the end of the hold or of the reconciliation wakes the relay.
+                    // Null means that the group is held or reconciling. The step that ends this state wakes the relay.
                     return read == null ? LeaderTask.IDLE : onRead(receivers, noted, (Outbox.Read) read);
                 })
                 .whenComplete((pauseMs, failure) -> receivers.release(Outbox.READ_BYTES));
