@@ -22,6 +22,7 @@ import io.flotilla.shards.partition.ParkedMessages;
 import io.flotilla.shards.recording.LeaderMachine;
 import io.flotilla.shards.recording.OnePreparation;
 import io.flotilla.shards.recording.Preparer;
+import io.flotilla.shards.recording.WatchedEntities;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
 import java.nio.ByteBuffer;
@@ -59,6 +60,7 @@ import org.jspecify.annotations.Nullable;
 public final class InMemoryShards {
     private static final long GROUP = Shards.MAP_GROUP + 1;
     private static final int MAX_MESSAGES = 1_000_000;
+    private static final int MAX_FAILURES = 100;
 
     @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     private record Entry(long index, long timeMs, int applicationVersion, byte[] payload) implements Command {
@@ -96,12 +98,15 @@ public final class InMemoryShards {
     /** Its clock stands still, so a message waits until the next {@link #deliverMessages}. */
     private final ParkedMessages failedReturns = new ParkedMessages(() -> 0);
 
+    private final List<AssertionError> failures = new ArrayList<>();
+
     private int applicationVersion = Integer.MAX_VALUE;
     private long index;
     private long nowMs;
 
-    private InMemoryShards(PartitionMachine application) {
-        this.application = application;
+    private InMemoryShards(PartitionMachine given) {
+        this.application =
+                given instanceof LeaderMachine entities ? new WatchedEntities(entities, this::onBug, () -> {}) : given;
         LeaderWork work = new LeaderWork() {
             @Override
             public ParkedMessages parkedMessages() {
@@ -238,6 +243,24 @@ public final class InMemoryShards {
             if (cursor.isStart()) {
                 return null;
             }
+        }
+    }
+
+    /**
+     * Returns the bugs that no caller sees: the first 100 messages and timers of entities that have thrown anything but
+     * a rejection since the last call. Each error names its key, and has that exception as its cause.
+     *
+     * @since 0.10
+     */
+    public synchronized List<AssertionError> takeFailures() {
+        List<AssertionError> taken = List.copyOf(failures);
+        failures.clear();
+        return taken;
+    }
+
+    private void onBug(String description, Throwable cause) {
+        if (failures.size() < MAX_FAILURES) {
+            failures.add(new AssertionError(description, cause));
         }
     }
 

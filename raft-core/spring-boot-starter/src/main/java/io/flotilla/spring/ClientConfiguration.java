@@ -25,14 +25,14 @@ final class ClientConfiguration {
             CallbackThreads callbacks,
             ObjectProvider<FlotillaCustomizer> customizers) {
         FlotillaProperties properties = FlotillaProperties.ofClient(environment, resources);
-        ClientConfig.Builder config = properties.clientConfig().completionExecutor(callbacks.executor());
+        ClientConfig.Builder config = properties.clientConfig().completionExecutor(callbacks.ofEngine());
         customizers.orderedStream().forEach(each -> each.customizeClient(config));
         return properties.explaining(() -> ClusterClient.connect(config.build()));
     }
 
     @Bean
     Shards flotillaShards(ClusterClient client, CallbackThreads callbacks) {
-        return Shards.of(client).withCallbacksOn(callbacks.executor());
+        return Shards.of(client).withCallbacksOn(callbacks.ofApplication());
     }
 
     @Bean

@@ -26,8 +26,8 @@ import org.springframework.core.io.ResourceLoader;
  * there is one. Any other application is a client, and also has a {@link ClusterClient} bean. Both can inject an {@link
  * EntityClient} of any entity.
  *
- * <p>Each future of the {@code Shards} bean completes in a task of its own, on 64 threads of the starter. So a callback
- * never runs on an apply thread or an event loop.
+ * <p>Each future of the {@code Shards} bean completes in a task of its own, on threads of the starter, which adds
+ * threads while callbacks block. So a callback never runs on an apply thread or an event loop.
  *
  * <p>The context owns the server or client. It closes it after the web server has stopped, and after the beans that
  * depend on it.

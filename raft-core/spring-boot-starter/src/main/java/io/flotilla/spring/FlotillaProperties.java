@@ -30,15 +30,18 @@ final class FlotillaProperties {
     static final List<String> CLIENT =
             withSwitches(Stream.of("deployment", "seeds", "name", "tls.ca", "tls.certificate", "tls.key", "insecure"));
 
+    private static final List<String> PEERS = List.of("initial.members", "seeds");
     private static final long MIN_MEMORY_BYTES = 8 << 20;
     private static final long DEFAULT_MEMORY_BYTES = 256 << 20;
 
     /** By name, without the prefix. */
     private final Map<String, Property> values = new TreeMap<>();
 
+    private final PropertyReader reader;
     private final ResourceLoader resources;
 
     private FlotillaProperties(PropertyReader reader, List<String> names, ResourceLoader resources) {
+        this.reader = reader;
         this.resources = resources;
         names.forEach(name -> reader.find(name).ifPresent(property -> values.put(name, property)));
     }
@@ -48,13 +51,16 @@ final class FlotillaProperties {
         reader.refuseOthers(
                 SERVER,
                 CLIENT,
-                "only a client has it, and the PartitionMachine bean makes this application a server; remove it");
+                "only a client has it, and an Entity or PartitionMachine bean makes this application a server; remove it");
         return new FlotillaProperties(reader, SERVER, resources);
     }
 
     static FlotillaProperties ofClient(Environment environment, ResourceLoader resources) {
         PropertyReader reader = new PropertyReader(environment);
-        reader.refuseOthers(CLIENT, SERVER, "only a server has it; add a PartitionMachine bean, or remove it");
+        reader.refuseOthers(
+                CLIENT,
+                SERVER,
+                "only a server has it; make your entities or your PartitionMachine beans, or remove it");
         return new FlotillaProperties(reader, CLIENT, resources);
     }
 
@@ -66,6 +72,11 @@ final class FlotillaProperties {
     ServerSettings serverSettings() {
         Map<String, String> entries = new TreeMap<>();
         ServerSettings.names().forEach(name -> text(name).ifPresent(text -> entries.put(PREFIX + name, text)));
+        // A named server whose peers are missing variables would bootstrap a cluster of its own. The settings refuse
+        // an empty value for a new directory.
+        if (get("id").isPresent() && PEERS.stream().allMatch(name -> get(name).isEmpty())) {
+            PEERS.stream().filter(reader::isSet).forEach(name -> entries.put(PREFIX + name, ""));
+        }
         return explaining(() -> ServerSettings.of(entries, PREFIX));
     }
 
@@ -89,8 +100,8 @@ final class FlotillaProperties {
         return explaining(() -> {
             String seeds = text("seeds").orElse("");
             if (seeds.isEmpty() || seeds.contains("=")) {
-                throw new FlotillaException.InvalidRequest(PREFIX + "seeds: an application without a PartitionMachine"
-                        + " bean is a client; give it the host:port of some servers, with commas between them and"
+                throw new FlotillaException.InvalidRequest(PREFIX + "seeds: an application without an Entity or"
+                        + " PartitionMachine bean is a client; give it the host:port of some servers, with commas between them and"
                         + " without ids");
             }
             ClientConfig.Builder config = ClientConfig.builder(

@@ -37,8 +37,17 @@ record PropertyReader(Environment environment) {
     /** An empty value may be a missing variable, and the defaults of these could start the wrong cluster. */
     private static final List<String> NEVER_EMPTY = List.of("directory", "deployment", "bootstrap");
 
-    /** The first source that has any spelling decides. An empty value there means that the property is not set. */
+    /** The first source that has any spelling decides. An empty value there means the default. */
     Optional<Property> find(String name) {
+        return findAny(name).flatMap(property -> checked(name, property));
+    }
+
+    /** Whether the application has set the property, even to an empty value. */
+    boolean isSet(String name) {
+        return findAny(name).isPresent();
+    }
+
+    private Optional<Property> findAny(String name) {
         for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
             Property found = null;
             for (ConfigurationPropertyName spelling : spellings(name)) {
@@ -49,7 +58,7 @@ record PropertyReader(Environment environment) {
                 found = found == null ? next : found;
             }
             if (found != null) {
-                return checked(name, found);
+                return Optional.of(found);
             }
         }
         return Optional.empty();

@@ -25,7 +25,7 @@ final class PropertyValues {
 
     /** Returns the time as a settings file has it. */
     static String time(Property property) {
-        String remedy = "write a time with its unit, such as 500ms, 2s, 10m, 1h, 1d or PT2S";
+        String remedy = "write a time as a whole number with its unit, such as 500ms, 2s, 10m, 1h, 1d or PT2S";
         // Spring Boot would read check.interval=3600 as milliseconds.
         if (property.text().matches("[+-]?0*[1-9][0-9]*")) {
             throw property.refused(remedy);

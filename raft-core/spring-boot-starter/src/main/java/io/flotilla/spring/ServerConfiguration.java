@@ -72,7 +72,7 @@ final class ServerConfiguration {
             ObjectProvider<FlotillaCustomizer> customizers) {
         ClusterServer.Builder server =
                 ShardServer.builder(settings, service, keys.getIfAvailable(() -> (request, key) -> {}));
-        server.host(host -> host.completionExecutor(callbacks.executor()));
+        server.host(host -> host.completionExecutor(callbacks.ofEngine()));
         registry.ifAvailable(server::meterRegistry);
         customizers.orderedStream().forEach(each -> each.customizeServer(server));
         return properties.explaining(server::start);
@@ -81,7 +81,7 @@ final class ServerConfiguration {
     /** @param started makes Spring start the server before this bean's users, and close it after them */
     @Bean
     Shards flotillaShards(ShardService service, ClusterServer started, CallbackThreads callbacks) {
-        return service.shards().withCallbacksOn(callbacks.executor());
+        return service.shards().withCallbacksOn(callbacks.ofApplication());
     }
 
     @Bean

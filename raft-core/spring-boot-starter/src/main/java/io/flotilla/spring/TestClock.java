@@ -3,6 +3,7 @@ package io.flotilla.spring;
 import io.flotilla.shards.EventSink;
 import io.flotilla.shards.InMemoryShards;
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +35,8 @@ public final class TestClock {
      * Delivers all messages, and all events to the {@link EventSink} bean, until none is left. No time passes. Without
      * such a bean, events wait for {@link InMemoryShards#takeEvents}. Throws as {@link InMemoryShards#deliverMessages}
      * and {@link InMemoryShards#deliverTo} do.
+     *
+     * @throws AssertionError if an entity's message or timer has thrown anything but a rejection. It stays pending
      */
     public synchronized void deliver() {
         memory.deliverMessages();
@@ -41,6 +44,10 @@ public final class TestClock {
             do {
                 memory.deliverTo(sink);
             } while (memory.deliverMessages() > 0); // the sink's commands can send messages
+        }
+        List<AssertionError> failures = memory.takeFailures();
+        if (!failures.isEmpty()) {
+            throw failures.get(0);
         }
     }
 }

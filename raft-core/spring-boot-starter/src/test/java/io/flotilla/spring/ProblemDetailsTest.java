@@ -35,6 +35,7 @@ import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.bind.annotation.RestControllerAdvice;
 import org.springframework.web.context.WebApplicationContext;
+import org.springframework.web.context.request.async.AsyncRequestTimeoutException;
 import org.springframework.web.server.ResponseStatusException;
 import org.springframework.web.servlet.config.annotation.EnableWebMvc;
 
@@ -104,7 +105,8 @@ class ProblemDetailsTest {
                 Arguments.of(new FlotillaException.DeadlineExceeded(Outcome.APPLIED, "reason"), 500, "APPLIED"),
                 Arguments.of(new FlotillaException.Busy("reason"), 503, "NOT_APPLIED"),
                 Arguments.of(new FlotillaException.DeadlineExceeded(Outcome.NOT_APPLIED, "reason"), 503, "NOT_APPLIED"),
-                Arguments.of(new FlotillaException.LeadershipLost(Outcome.UNKNOWN, "reason"), 504, "UNKNOWN"));
+                Arguments.of(new FlotillaException.LeadershipLost(Outcome.UNKNOWN, "reason"), 504, "UNKNOWN"),
+                Arguments.of(new AsyncRequestTimeoutException(), 504, "UNKNOWN"));
     }
 
     @ParameterizedTest

@@ -162,8 +162,8 @@ class PropertiesTest {
             colour              | red            | unknown setting; remove it, or use one of [deployment,
             id[0]               | a              | unknown setting
             name                | web            | only a client has it
-            election.timeout    | 2              | write a time with its unit
-            election-timeout    | soon           | write a time with its unit
+            election.timeout    | 2              | as a whole number with its unit
+            election-timeout    | soon           | as a whole number with its unit
             election-timeout    | PT1M           | must be within 300ms..30s
             replace-after       | 5us            | whole milliseconds
             replace-after       | -5s            | zero or more
@@ -210,7 +210,7 @@ class PropertiesTest {
     @CsvSource(delimiter = '|', textBlock = """
             FLOTILLA_DIRECTORY | data              | flotilla.directory: only a server has it
             FLOTILLA_SEED      | 127.0.0.1:26101   | flotilla.seed: unknown setting; did you mean flotilla.seeds?
-            FLOTILLA_SEEDS     | a=127.0.0.1:26101 | flotilla.seeds: an application without a PartitionMachine bean
+            FLOTILLA_SEEDS     | a=127.0.0.1:26101 | flotilla.seeds: an application without an Entity or
             FLOTILLA_SEEDS     | 127.0.0.1         | a seed
             FLOTILLA_INSECURE  | maybe             | flotilla.insecure: it must be true or false
             FLOTILLA_TLS_CA    | pom.xml           | flotilla.tls.*: TLS needs all

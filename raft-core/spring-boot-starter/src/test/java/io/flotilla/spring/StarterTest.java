@@ -35,6 +35,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -365,6 +366,41 @@ class StarterTest {
                 }
             }
         }
+    }
+
+    @Test
+    void manyCallbacksThatWaitForFurtherCallsAllEnd(@TempDir Path directory) {
+        Gated machine = new Gated();
+        byte[] key = {1};
+        try (var server = startServer(
+                        directory, beans -> beans.registerBean(Gated.class, () -> machine), "flotilla.enabled=true");
+                var client = start(beans -> {}, "flotilla.seeds=" + addressOf(server))) {
+            for (Shards shards : List.of(server.getBean(Shards.class), client.getBean(Shards.class))) {
+                shards.propose(key, key, TIMEOUT).join();
+                CompletableFuture<?>[] calls = new CompletableFuture<?>[300];
+                synchronized (machine) {
+                    Arrays.setAll(
+                            calls,
+                            i -> shards.propose(key, key, TIMEOUT)
+                                    .thenApply(any ->
+                                            shards.read(key, key, TIMEOUT).join()));
+                }
+                assertThat(CompletableFuture.allOf(calls)).succeedsWithin(TIMEOUT);
+            }
+        }
+    }
+
+    @Test
+    void namedServerWithEmptyMembersBootstrapsNoClusterOfItsOwn(@TempDir Path directory) {
+        Consumer<GenericApplicationContext> echo = beans -> beans.registerBean(Echo.class);
+        assertThatThrownBy(() -> start(
+                        echo,
+                        "flotilla.directory=" + directory,
+                        "flotilla.id=a",
+                        "flotilla.initial.members=${MEMBERS:}"))
+                .rootCause()
+                .hasMessageContainingAll("flotilla.initial.members", "it is empty");
+        assertThat(directory.resolve("server.json")).doesNotExist();
     }
 
     @Kind("greeter")

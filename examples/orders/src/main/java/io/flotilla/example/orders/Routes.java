@@ -1,6 +1,6 @@
 package io.flotilla.example.orders;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.springframework.http.MediaType.APPLICATION_NDJSON_VALUE;
 
 import io.flotilla.FlotillaException;
@@ -146,7 +146,8 @@ class Routes {
     /** A line that is not valid ends the load with 400. Correct it, and repeat the whole request. */
     @PostMapping(path = "/import", consumes = APPLICATION_NDJSON_VALUE)
     Loaded load(@RequestHeader(ONCE) String requestId, InputStream body) {
-        LineNumberReader reader = new LineNumberReader(new InputStreamReader(body, UTF_8));
+        // Latin-1 keeps the bytes, so the codec can refuse malformed UTF-8.
+        LineNumberReader reader = new LineNumberReader(new InputStreamReader(body, ISO_8859_1));
         AtomicLong blanks = new AtomicLong();
         // The blank lines before the command with each index, so that a failure's index gives its line.
         TreeMap<Long, Long> blanksBefore = new TreeMap<>(Map.of(0L, 0L));
@@ -187,13 +188,14 @@ class Routes {
     @ExceptionHandler({FlotillaException.class, HttpMessageNotReadableException.class})
     void answer(RuntimeException e, HttpServletResponse response) throws IOException {
         boolean mayPass = e instanceof FlotillaException && !(e instanceof FlotillaException.InvalidRequest);
-        int status = e instanceof FlotillaException.CallFailed ? 500 : mayPass ? 503 : 400;
+        boolean isBug = e instanceof FlotillaException.CallFailed || e instanceof FlotillaException.LookupFailed;
+        int status = isBug ? 500 : mayPass ? 503 : 400;
         response.sendError(e instanceof FlotillaException.RequestIdReused ? 422 : status, e.getMessage());
     }
 
     private static Line decode(String text, int number) {
         try {
-            return LINE.decode(text.getBytes(UTF_8));
+            return LINE.decode(text.getBytes(ISO_8859_1));
         } catch (JsonCodecException e) {
             throw new FlotillaException.InvalidRequest("line " + number + ": " + e.getMessage(), e);
         }

@@ -9,6 +9,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -112,6 +113,20 @@ class RoutesTest {
                 .startsWith("400")
                 .contains("line 3: ", "/order/quantity");
         assertThat(get("/orders/half")).startsWith("404");
+    }
+
+    @Test
+    void importRefusesMalformedUtf8AndKeepsOtherText() throws Exception {
+        byte[] body = line("caf\u00e9").getBytes(StandardCharsets.ISO_8859_1);
+        assertThat(send(request("/import")
+                        .headers("Idempotency-Key", "k", "Content-Type", "application/x-ndjson")
+                        .POST(HttpRequest.BodyPublishers.ofByteArray(body))))
+                .startsWith("400")
+                .contains("line 1: ");
+
+        assertThat(post("/import", "k", line("caf\u00e9").replace("cyd", "zoe").replace("tea", "mate")))
+                .startsWith("200");
+        assertThat(get("/orders/caf%C3%A9")).startsWith("200");
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.flotilla.shards.ReturnedMessage;
 import io.flotilla.shards.partition.MustWait;
 import io.flotilla.shards.partition.OutsideLimits;
 import io.flotilla.shards.recording.LeaderMachine;
+import io.flotilla.shards.recording.WatchedEntities;
 import io.flotilla.statemachine.Result;
 import java.nio.ByteBuffer;
 import java.util.HashMap;

@@ -1,11 +1,9 @@
-package io.flotilla.shards.testkit;
+package io.flotilla.shards.recording;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.rocksdb.ReadView;
-import io.flotilla.shards.recording.LeaderMachine;
-import io.flotilla.shards.recording.Recorder;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param onBug gets a description, and the exception
  */
-record WatchedEntities(LeaderMachine machine, BiConsumer<String, Throwable> onBug, Runnable onTimer)
+public record WatchedEntities(LeaderMachine machine, BiConsumer<String, Throwable> onBug, Runnable onTimer)
         implements LeaderMachine {
     @FunctionalInterface
     private interface Call {
