@@ -33,6 +33,11 @@ final class LateReads {
     /** Each sweep looks up the leaders of at most this many groups, round robin, to limit traffic in overload. */
     private static final int LOOKUPS_PER_SWEEP = 256;
 
+    /** A leader that is cut off claims to lead for two election timeouts, which is less than this many sweeps. */
+    private static final int FORMER_LEADER_SWEEPS = 6;
+
+    private record FormerLeader(String host, long leftNs) {}
+
     private final RequestTable table;
     private final Peers peers;
     private final ActiveReplicas groups;
@@ -44,6 +49,8 @@ final class LateReads {
     private final List<GroupCallRequest<?>> local = new ArrayList<>(0);
     /** By group: the request ids of the queries that were late at the last sweep, and need a leader lookup. */
     private final TreeMap<Long, List<Long>> late = new TreeMap<>();
+    /** By group: the host that its queries have left recently. */
+    private final TreeMap<Long, FormerLeader> formerLeaders = new TreeMap<>();
     /** The next request id at each of the last three sweeps, newest first. */
     private final long[] sweptIds = new long[3];
 
@@ -86,6 +93,7 @@ final class LateReads {
             return;
         }
         sweptNs = nowNs;
+        formerLeaders.values().removeIf(former -> nowNs - former.leftNs > FORMER_LEADER_SWEEPS * periodNs);
         local.removeIf(this::leaveFormerLeader);
         sweepForwarded(sweptIds.length * periodNs, nowNs);
         lookUpLeaders();
@@ -93,9 +101,16 @@ final class LateReads {
         sweptIds[0] = nextRequestId;
     }
 
-    /** Trusts a host only about its own leadership, because a third host may know an earlier leader. */
+    /**
+     * Trusts a host only about its own leadership, because a third host may know an earlier leader. A former leader
+     * may not know that it is deposed, so its claim takes no query from its successor.
+     */
     void onLookupResponse(HostMessage.LeaderLookupResponse response, String fromHost) {
         boolean leads = response.leaderHost().equals(fromHost);
+        FormerLeader former = formerLeaders.get(response.groupId());
+        if (leads && former != null && former.host.equals(fromHost)) {
+            return;
+        }
         for (long requestId : late.getOrDefault(response.groupId(), List.of())) {
             Entry entry = table.first(FORWARDED, requestId);
             if (entry != null && leads != entry.host().equals(fromHost)) {
@@ -175,6 +190,7 @@ final class LateReads {
 
     private void end(long requestId, Entry entry, FlotillaException cause) {
         table.take(FORWARDED, requestId);
+        formerLeaders.put(entry.request().groupId(), new FormerLeader(entry.host(), sweptNs));
         fail.accept(entry.request(), cause);
     }
 

@@ -316,13 +316,16 @@ final class ClientRouter implements ServerConnection.Events {
 
     /**
      * A server that answers keepalives may have lost its leadership, or forward to a leader that has. So the leader of
-     * a late read is looked up in each period, and the read moves only if that finds another.
+     * a late read is looked up in each period, and the read moves only if that finds another. It returns to
+     * the leader that it has left only if another server confirms that leader.
      */
     private void watchLateReads(ServerConnection connection) {
         boolean looksUp = connection.agePeriod(BUSY_TICK_MS * 1_000_000);
         for (RemoteCall read : connection.lateReads()) {
             Route route = read.route;
-            if (route != null && read.generation - route.lastLeaderSince < 0) {
+            if (route != null
+                    && !route.lastLeader.equals(read.leader)
+                    && (route.isConfirmed || !route.lastLeader.equals(read.formerLeader))) {
                 abandon(read, "group " + read.groupId + " got another leader before the read was answered");
             } else if (route != null && looksUp) {
                 routes.refresh(route);

@@ -223,6 +223,10 @@ final class LeaderRoutes {
 
     private void send(Route route, RemoteCall call, ServerConnection server, long nowNs) {
         call.generation = route.generation;
+        if (!call.leader.equals(route.lastLeader)) {
+            call.formerLeader = call.leader;
+            call.leader = route.lastLeader;
+        }
         call.leaderOnly = route.relay == null;
         route.sentBytes += call.weight();
         if (!call.isReadOnly()) {
@@ -301,10 +305,8 @@ final class LeaderRoutes {
         route.generation++;
         route.unknownAnswers = 0;
         route.leader = leader.hostId();
-        if (!route.lastLeader.equals(route.leader)) {
-            route.lastLeader = route.leader;
-            route.lastLeaderSince = route.generation;
-        }
+        route.lastLeader = leader.hostId();
+        route.isConfirmed = !leader.hostId().equals(namedBy.hostId());
         route.relay = pool.usable(leader.hostId()) == null ? namedBy : null;
         route.foundNs = client.nowNs();
         pool.connect(leader);

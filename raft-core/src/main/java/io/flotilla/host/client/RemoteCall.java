@@ -46,6 +46,11 @@ final class RemoteCall {
     Route route;
     /** The value of {@link Route#generation} when the call got its connection. */
     int generation;
+
+    /** The leader for which it was last sent, and the one before that; empty for none. */
+    String leader = "";
+
+    String formerLeader = "";
     /** Null while the call waits for a server. */
     @Nullable
     ServerConnection connection;

@@ -22,10 +22,11 @@ final class Route {
     /** Counts the successful lookups, so that news from before the last one can be ignored. */
     int generation;
 
-    /** The host that the last successful lookup has named, and the first generation in a row that has named it. */
+    /** The host that the last successful lookup has named. */
     String lastLeader = "";
 
-    int lastLeaderSince;
+    /** Whether another server has named it. A leader names itself without asking a quorum, so it may be deposed. */
+    boolean isConfirmed;
 
     /** The weight of the calls that have a connection. */
     long sentBytes;

@@ -44,6 +44,7 @@ class SlowReadsTest {
 
     private Fleet fleet = create(StateMachineKind.CONCURRENT);
     private long leaderLookupMs;
+    private long otherLookupMs;
 
     @AfterEach
     void end() {
@@ -106,6 +107,22 @@ class SlowReadsTest {
         fleet.mute(1, 3);
 
         assertAnsweredByAnotherHost(reader.apply(LONG));
+    }
+
+    /** The former leader claims to lead until it notices the loss of its quorum, long after the election. */
+    @ParameterizedTest
+    @EnumSource(names = {"CLIENT", "NON_MEMBER"})
+    void deposedLeaderDoesNotTakeAReadBackFromItsSuccessor(Caller caller) {
+        var reader = reader(caller);
+        leaderLookupMs = 9_000;
+        otherLookupMs = 9_000;
+        var read = reader.apply(LONG);
+        fleet.stage.runFor(2_200);
+
+        fleet.stage.partition(List.of("h1"), List.of("h2", "h3"));
+
+        fleet.await(read);
+        assertThat(lookups).hasSize(2);
     }
 
     /** A full inbox or send queue drops frames in the same way: the connection stays, and so does the leader. */
@@ -240,7 +257,7 @@ class SlowReadsTest {
         for (String host : Fleet.HOSTS) {
             created.disk(host, 1).beforeLookup = () -> {
                 lookups.add(host);
-                created.stage.block(host, host.equals("h1") ? leaderLookupMs : 0);
+                created.stage.block(host, host.equals("h1") ? leaderLookupMs : otherLookupMs);
             };
         }
         return created;

@@ -36,12 +36,13 @@ final class SlowLookups {
 
     private final Episode episode;
     private final ClientProcess process;
+    private final StateMachineKind kind;
     private long lookupMs;
     private int lookups;
 
     private SlowLookups(Episode episode) {
         this.episode = episode;
-        StateMachineKind kind = episode.numbers.chance(50) ? StateMachineKind.IN_MEMORY : StateMachineKind.CONCURRENT;
+        this.kind = episode.numbers.chance(50) ? StateMachineKind.IN_MEMORY : StateMachineKind.CONCURRENT;
         episode.machines = host -> {
             HostCounter counter = new HostCounter(kind, 0);
             counter.beforeLookup = () -> {
@@ -77,7 +78,9 @@ final class SlowLookups {
 
         CompletableFuture<?> read = query(byClient);
         episode.stage.runFor(episode.numbers.pick(0, 100, 2_200));
-        long outageMs = lookupMs + FAILOVER_MS;
+        // An in-memory replica runs one lookup at a time, so a repetition on the same leader waits for the first run.
+        boolean queues = fault == Fault.CONNECTIONS_BREAK && kind == StateMachineKind.IN_MEMORY;
+        long outageMs = lookupMs + Math.max(FAILOVER_MS, queues ? lookupMs + 1_000 : 0);
         inject(fault, outageMs);
         episode.stage.runFor(outageMs);
 
