@@ -33,7 +33,6 @@ public final class Entities implements Supplier<PartitionMachine> {
         }
         for (Entity<?> entity : entities) {
             KindModel kind = KindModel.of(entity.getClass());
-            kind.checkInstanceOf(entity.getClass());
             EntityMachine.Served other = kinds.put(kind.name, new EntityMachine.Served(kind, entity));
             if (other != null) {
                 throw new IllegalArgumentException(other.kind().type.getName() + " and " + kind.type.getName()
@@ -46,8 +45,7 @@ public final class Entities implements Supplier<PartitionMachine> {
      * Checks the entities, so that a mistake fails the start and not a call.
      *
      * @throws IllegalArgumentException if two kinds have one name, a nested command, query or message has no handler, a
-     *     handler has the wrong types, JSON does not support a record, a record has an annotation of Jackson, or an
-     * entity is a proxy or subclass that cannot override a handler
+     *     handler has the wrong types, JSON does not support a record, or a record has an annotation of Jackson
      */
     public static Entities of(Entity<?>... entities) {
         return of(List.of(entities));

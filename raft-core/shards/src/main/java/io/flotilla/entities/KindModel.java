@@ -86,34 +86,6 @@ final class KindModel {
         throw new IllegalArgumentException(type.getName() + " has no stable name; add one, as in @Kind(\"account\")");
     }
 
-    /**
-     * A subclass may be a proxy, whose own fields are never set. A method that the proxy cannot pass on to its target
-     * would read the entity's settings as zero.
-     */
-    void checkInstanceOf(Class<?> actual) {
-        for (Class<?> each = type; actual != type && each != Entity.class; each = each.getSuperclass()) {
-            for (Method method : each.getDeclaredMethods()) {
-                boolean isCalled =
-                        method.getName().equals("on") || method.getName().equals("initialState");
-                if (isCalled && !Modifier.isStatic(method.getModifiers()) && !canOverride(actual, method)) {
-                    throw new IllegalArgumentException(actual.getName() + " may be a proxy, and cannot override "
-                            + method + "; make that method public and not final");
-                }
-            }
-        }
-    }
-
-    private static boolean canOverride(Class<?> subclass, Method method) {
-        int modifiers = method.getModifiers();
-        Class<?> declaring = method.getDeclaringClass();
-        return !Modifier.isPrivate(modifiers)
-                && !Modifier.isFinal(modifiers)
-                && (Modifier.isPublic(modifiers)
-                        || Modifier.isProtected(modifiers)
-                        || (subclass.getPackageName().equals(declaring.getPackageName())
-                                && Objects.equals(subclass.getClassLoader(), declaring.getClassLoader())));
-    }
-
     static JsonCodec<Object> eventsOf(Class<?> record) {
         return EVENTS.get(record);
     }

@@ -248,7 +248,8 @@ public final class InMemoryShards {
 
     /**
      * Returns the bugs that no caller sees: the first 100 messages and timers of entities that have thrown anything but
-     * a rejection since the last call. Each error names its key, and has that exception as its cause.
+     * {@code Rejected} or {@code Unsupported} since the last call. Each error names its key, and has that exception as
+     * its cause.
      *
      * @since 0.10
      */

@@ -72,12 +72,21 @@ final class FlotillaProperties {
     ServerSettings serverSettings() {
         Map<String, String> entries = new TreeMap<>();
         ServerSettings.names().forEach(name -> text(name).ifPresent(text -> entries.put(PREFIX + name, text)));
-        // A named server whose peers are missing variables would bootstrap a cluster of its own. The settings refuse
-        // an empty value for a new directory.
-        if (get("id").isPresent() && PEERS.stream().allMatch(name -> get(name).isEmpty())) {
-            PEERS.stream().filter(reader::isSet).forEach(name -> entries.put(PREFIX + name, ""));
-        }
+        requirePeers();
         return explaining(() -> ServerSettings.of(entries, PREFIX));
+    }
+
+    /** A named server whose peers are missing variables would bootstrap a cluster of its own. */
+    private void requirePeers() {
+        List<Property> lists =
+                PEERS.stream().flatMap(name -> reader.findAny(name).stream()).toList();
+        if (get("id").isPresent()
+                && !lists.isEmpty()
+                && lists.stream().allMatch(list -> list.text().matches("[\\s,]*"))) {
+            throw lists.get(0)
+                    .invalid("it is empty, so this server would run alone; list its peers. Remove the property only"
+                            + " if the cluster has no other server");
+        }
     }
 
     int groups() {

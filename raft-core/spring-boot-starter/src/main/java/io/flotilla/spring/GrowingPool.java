@@ -1,10 +1,12 @@
 package io.flotilla.spring;
 
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.ArrayDeque;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -14,68 +16,104 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A pool in which a task that blocks holds only its own thread. A callback may wait for a future whose completion is
- * queued behind it, so any fixed number of threads could deadlock. A burst of short tasks adds no thread.
+ * A pool that doubles its workers while tasks wait too long. A callback may wait for a future whose completion is
+ * queued behind it, so any fixed number of threads could deadlock. A worker ends when the queue is empty. Thread safe.
  */
-final class GrowingPool extends ThreadPoolExecutor {
+final class GrowingPool implements Executor {
     private static final Logger LOG = LoggerFactory.getLogger(GrowingPool.class);
 
-    private static final int MIN_THREADS = 16;
-    private static final int WARN_AT_THREADS = 1_024;
-    private static final long IDLE_SECONDS = 10;
-    /** A task that has run for this long counts as blocked. */
-    private static final long BLOCKED_NS = 25_000_000;
+    /** How many workers may start between two checks, beyond those that were busy at the last one. */
+    private static final int SPARE_WORKERS = 16;
 
-    private final Map<Thread, Long> startsNs = new ConcurrentHashMap<>();
+    private static final int WARN_AT_WORKERS = 1_024;
+    private static final long MAX_WAIT_NS = 25_000_000;
+    private static final long IDLE_MS = 2_000;
+
+    private record Queued(Runnable task, long sinceNs) {}
+
+    /** Reuses the most recent thread first, so that light traffic keeps few threads alive. */
+    private final ExecutorService threads;
+
     private final ScheduledExecutorService watcher;
 
-    /** The queue has no limit, because the engine runs a rejected task on its own threads. */
+    // Guarded by this. The queue has no limit, because the engine runs a rejected task on its own threads.
+    private final ArrayDeque<Queued> queue = new ArrayDeque<>();
+    private int workers;
+    private int limit = SPARE_WORKERS;
+    private boolean closed;
+
     GrowingPool(String prefix, @Nullable ClassLoader loader) {
-        super(
-                MIN_THREADS,
+        threads = new ThreadPoolExecutor(
+                0,
                 Integer.MAX_VALUE,
-                IDLE_SECONDS,
-                TimeUnit.SECONDS,
-                new LinkedBlockingQueue<>(),
+                IDLE_MS,
+                TimeUnit.MILLISECONDS,
+                new SynchronousQueue<>(),
                 daemons(prefix, loader));
-        allowCoreThreadTimeOut(true);
         watcher = new ScheduledThreadPoolExecutor(1, daemons(prefix + "watcher-", loader));
-        var unused = watcher.scheduleWithFixedDelay(this::resize, BLOCKED_NS, BLOCKED_NS, TimeUnit.NANOSECONDS);
+        var unused = watcher.scheduleWithFixedDelay(this::check, MAX_WAIT_NS, MAX_WAIT_NS, TimeUnit.NANOSECONDS);
     }
 
     @Override
-    protected void beforeExecute(Thread thread, Runnable task) {
-        startsNs.put(thread, System.nanoTime());
-    }
-
-    @Override
-    protected void afterExecute(Runnable task, @Nullable Throwable failure) {
-        startsNs.remove(Thread.currentThread());
-    }
-
-    @Override
-    protected void terminated() {
-        watcher.shutdown();
-    }
-
-    /** Allows a free thread for each blocked one, so the pool doubles while all its threads block. */
-    private void resize() {
-        long nowNs = System.nanoTime();
-        int blocked = (int) startsNs.values().stream()
-                .filter(startNs -> nowNs - startNs >= BLOCKED_NS)
-                .count();
-        int threads = MIN_THREADS + 2 * blocked;
-        if (threads >= WARN_AT_THREADS && getCorePoolSize() < WARN_AT_THREADS) {
-            LOG.warn("{} callbacks block, and each holds a thread; use thenCompose in place of join", blocked);
+    public synchronized void execute(Runnable task) {
+        if (closed) {
+            throw new RejectedExecutionException("the application context is closed");
         }
+        queue.addLast(new Queued(task, System.nanoTime()));
+        startWorkers(1);
+    }
+
+    /** Rejects further tasks. The queued ones still run. */
+    synchronized void shutdown() {
+        closed = true;
+    }
+
+    private synchronized void check() {
+        Queued oldest = queue.peekFirst();
+        if (oldest == null && closed) {
+            watcher.shutdown();
+            threads.shutdown();
+            return;
+        }
+        boolean isLate = oldest != null && System.nanoTime() - oldest.sinceNs >= MAX_WAIT_NS;
+        int before = workers;
+        limit = (isLate ? 2 * workers : workers) + SPARE_WORKERS;
+        startWorkers(isLate ? queue.size() : 0);
+        if (before < WARN_AT_WORKERS && workers >= WARN_AT_WORKERS) {
+            LOG.warn("{} threads run callbacks that block; use thenCompose in place of join", workers);
+        }
+    }
+
+    private void startWorkers(int wanted) {
         try {
-            setCorePoolSize(threads);
-            if (!getQueue().isEmpty()) {
-                prestartAllCoreThreads(); // an earlier start may have failed
+            for (int i = 0; i < wanted && workers < limit; i++) {
+                threads.execute(this::work);
+                workers++;
             }
-        } catch (OutOfMemoryError e) { // it would end the periodic checks
+        } catch (OutOfMemoryError e) { // the next check tries again
             LOG.debug("no further thread for callbacks can be started", e);
         }
+    }
+
+    private void work() {
+        for (Runnable task = next(); task != null; task = next()) {
+            try {
+                task.run();
+            } catch (RuntimeException | Error e) {
+                LOG.error("a callback has failed", e);
+            }
+            var unused = Thread.interrupted(); // one callback's interrupt must not reach the next
+        }
+    }
+
+    /** Returns null, and ends the calling worker, if no task waits. */
+    private synchronized @Nullable Runnable next() {
+        Queued first = queue.pollFirst();
+        if (first == null) {
+            workers--;
+            return null;
+        }
+        return first.task;
     }
 
     private static ThreadFactory daemons(String prefix, @Nullable ClassLoader loader) {

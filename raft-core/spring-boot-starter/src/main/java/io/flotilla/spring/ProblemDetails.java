@@ -15,7 +15,6 @@ import org.springframework.http.ProblemDetail;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.RestControllerAdvice;
-import org.springframework.web.context.request.async.AsyncRequestTimeoutException;
 
 /** Answers the library's errors as problem details (RFC 9457). The application's own handlers come first. */
 @RestControllerAdvice
@@ -23,12 +22,7 @@ final class ProblemDetails {
     private static final Logger LOG = LoggerFactory.getLogger(ProblemDetails.class);
 
     /** Spring also calls this for a cause of {@code thrown}. Throwing it again leaves it to Spring's defaults. */
-    @ExceptionHandler({
-        FlotillaException.class,
-        JsonCodecException.class,
-        CommandFailedException.class,
-        AsyncRequestTimeoutException.class
-    })
+    @ExceptionHandler({FlotillaException.class, JsonCodecException.class, CommandFailedException.class})
     ResponseEntity<ProblemDetail> answer(Exception thrown, HttpServletResponse response) throws Exception {
         Throwable error = thrown;
         while ((error instanceof CompletionException || error instanceof ExecutionException)
@@ -44,8 +38,6 @@ final class ProblemDetails {
             return problem(400, error, Outcome.NOT_APPLIED);
         } else if (error instanceof CommandFailedException) {
             return problem(500, error, Outcome.NOT_APPLIED);
-        } else if (error instanceof AsyncRequestTimeoutException) {
-            return problem(504, error, Outcome.UNKNOWN); // Spring would answer 503, although the call continues
         }
         throw thrown;
     }
@@ -84,7 +76,7 @@ final class ProblemDetails {
                 || error instanceof FlotillaException.Unsupported;
     }
 
-    private static ResponseEntity<ProblemDetail> problem(int status, Throwable error, Outcome outcome) {
+    static ResponseEntity<ProblemDetail> problem(int status, Throwable error, Outcome outcome) {
         if (status == 500) {
             LOG.error("a call to Flotilla has failed", error);
         } else {

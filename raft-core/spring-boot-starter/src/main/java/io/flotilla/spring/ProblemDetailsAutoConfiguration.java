@@ -16,4 +16,9 @@ final class ProblemDetailsAutoConfiguration {
     ProblemDetails flotillaProblemDetails() {
         return new ProblemDetails();
     }
+
+    @Bean
+    AsyncTimeouts flotillaAsyncTimeouts() {
+        return new AsyncTimeouts();
+    }
 }

@@ -42,12 +42,8 @@ record PropertyReader(Environment environment) {
         return findAny(name).flatMap(property -> checked(name, property));
     }
 
-    /** Whether the application has set the property, even to an empty value. */
-    boolean isSet(String name) {
-        return findAny(name).isPresent();
-    }
-
-    private Optional<Property> findAny(String name) {
+    /** As {@link #find}, but it also returns an empty value. */
+    Optional<Property> findAny(String name) {
         for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
             Property found = null;
             for (ConfigurationPropertyName spelling : spellings(name)) {

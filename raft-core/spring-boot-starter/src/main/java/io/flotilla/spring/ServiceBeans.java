@@ -6,6 +6,7 @@ import io.flotilla.entities.Entity;
 import io.flotilla.shards.PartitionMachine;
 import java.util.List;
 import java.util.function.Supplier;
+import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.AnyNestedCondition;
@@ -44,9 +45,13 @@ final class ServiceBeans {
                     + machines + ", but a service has only one sort; remove the other");
         }
         List<Entity<?>> all = entities.stream()
+                .filter(name -> !ScopedProxyUtils.isScopedTarget(name))
                 .<Entity<?>>map(name -> (Entity<?>) beans.getBean(name))
                 .toList();
-        return checking(() -> Entities.of(all));
+        return checking(() -> {
+            all.forEach(EntityProxies::check);
+            return Entities.of(all);
+        });
     }
 
     /** Runs a step that checks entities, and reports an invalid one without a stack trace. */

@@ -36,7 +36,8 @@ public final class TestClock {
      * such a bean, events wait for {@link InMemoryShards#takeEvents}. Throws as {@link InMemoryShards#deliverMessages}
      * and {@link InMemoryShards#deliverTo} do.
      *
-     * @throws AssertionError if an entity's message or timer has thrown anything but a rejection. It stays pending
+     * @throws AssertionError if an entity's message or timer has thrown anything but {@code Rejected} or
+     * {@code Unsupported}. It stays pending
      */
     public synchronized void deliver() {
         memory.deliverMessages();

@@ -12,10 +12,14 @@ import io.flotilla.entities.EntityClient;
 import io.flotilla.entities.Kind;
 import io.flotilla.entities.Message;
 import io.flotilla.shards.InMemoryShards;
+import io.flotilla.shards.PartitionMachine;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.beans.factory.support.StaticListableBeanFactory;
 
 /** Entities behind Spring's proxies, and under the clock of a test. */
 class EntityBeansTest {
@@ -63,9 +67,16 @@ class EntityBeansTest {
         }
     }
 
+    static class FinalSubclass extends Open {
+        @Override
+        public final long on(Charge charge, Context<State> account) {
+            return 2 * fee;
+        }
+    }
+
     @Test
     void handlerBehindAProxyHasItsSettings() {
-        InMemoryShards memory = InMemoryShards.of(Entities.of(proxyOf(new Open())));
+        InMemoryShards memory = InMemoryShards.of(serviceOf(proxyOf(new Open())));
 
         assertThat(EntityClient.of(memory.shards(), Open.class).call("a", new Charge()))
                 .isCompletedWithValue(25L);
@@ -73,10 +84,10 @@ class EntityBeansTest {
 
     @Test
     void handlerThatAProxyCannotOverrideFailsTheStart() {
-        for (Entity<State> entity : List.of(new WithPrivateHandler(), new WithFinalHandler())) {
-            assertThat(Entities.of(entity).schema()).isNotEmpty();
-            assertThatThrownBy(() -> Entities.of(proxyOf(entity)))
-                    .isInstanceOf(IllegalArgumentException.class)
+        for (Entity<State> entity : List.of(new WithPrivateHandler(), new WithFinalHandler(), new FinalSubclass())) {
+            assertThat(serviceOf(entity)).isInstanceOf(Entities.class);
+            assertThatThrownBy(() -> serviceOf(proxyOf(entity)))
+                    .isInstanceOf(StartFailure.class)
                     .hasMessageContainingAll(".on(", "make that method public and not final");
         }
     }
@@ -97,6 +108,10 @@ class EntityBeansTest {
                     .hasMessageContaining(asTimer ? "a timer of key \"open/a\"" : "a message of key \"open/other\"")
                     .hasRootCauseMessage("the bug");
         }
+    }
+
+    private static Supplier<PartitionMachine> serviceOf(Entity<?> bean) {
+        return ServiceBeans.of(new StaticListableBeanFactory(Map.of("entity", bean)));
     }
 
     private static Entity<?> proxyOf(Entity<?> target) {

@@ -25,6 +25,7 @@ import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.annotation.Order;
 import org.springframework.http.HttpStatus;
 import org.springframework.mock.web.MockHttpServletResponse;
 import org.springframework.test.web.servlet.MockMvc;
@@ -55,6 +56,15 @@ class ProblemDetailsTest {
         static class OwnHandler {
             @ExceptionHandler(FlotillaException.NoLeader.class)
             @ResponseStatus(HttpStatus.BAD_GATEWAY)
+            void answer() {}
+        }
+
+        /** As the advice of {@code spring.mvc.problemdetails.enabled}. */
+        @RestControllerAdvice
+        @Order(0)
+        static class BootsHandler {
+            @ExceptionHandler(AsyncRequestTimeoutException.class)
+            @ResponseStatus(HttpStatus.SERVICE_UNAVAILABLE)
             void answer() {}
         }
 

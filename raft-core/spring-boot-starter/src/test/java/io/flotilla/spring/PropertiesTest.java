@@ -95,6 +95,14 @@ class PropertiesTest {
                 .contains(2L << 30);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"initial.members: '${A:}'", "initial.members: '${A:},${B:}'", "seeds: []"})
+    void namedServerWithoutItsPeersBootstrapsNoClusterOfItsOwn(String peers) {
+        assertThatThrownBy(() -> server("flotilla: {directory: data, id: a, " + peers + "}")
+                        .serverSettings())
+                .hasMessageContaining("this server would run alone");
+    }
+
     @Test
     void emptyValueOfAProfileUnsetsAnOptionalSetting() throws IOException {
         ServerSettings settings = server(

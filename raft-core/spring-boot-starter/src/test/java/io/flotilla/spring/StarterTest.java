@@ -390,19 +390,6 @@ class StarterTest {
         }
     }
 
-    @Test
-    void namedServerWithEmptyMembersBootstrapsNoClusterOfItsOwn(@TempDir Path directory) {
-        Consumer<GenericApplicationContext> echo = beans -> beans.registerBean(Echo.class);
-        assertThatThrownBy(() -> start(
-                        echo,
-                        "flotilla.directory=" + directory,
-                        "flotilla.id=a",
-                        "flotilla.initial.members=${MEMBERS:}"))
-                .rootCause()
-                .hasMessageContainingAll("flotilla.initial.members", "it is empty");
-        assertThat(directory.resolve("server.json")).doesNotExist();
-    }
-
     @Kind("greeter")
     static final class Greeter extends Entity<Greeter.State> {
         record State(int greetings) {}
