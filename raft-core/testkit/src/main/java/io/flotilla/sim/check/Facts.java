@@ -130,8 +130,8 @@ public final class Facts {
             if (call.service().equals("flotilla.member.awaited")) {
                 return; // the question of a wiped host names no group
             }
-            // The only other one is the question of addMember. Its request ends with a group id and a replica id.
-            long groupId = ByteBuffer.wrap(call.request()).getLong(call.request().length - 2 * Long.BYTES);
+            // The other calls are the questions of addMember. Each request begins with the group id.
+            long groupId = ByteBuffer.wrap(call.request()).getLong();
             world.expect(
                     host.wasAskedToReconfigure(groupId),
                     Invariant.ISOLATION,
