@@ -282,6 +282,8 @@ final class EntityRun extends ShardFaults {
 
     /** One account's messages and timers throw through a resize. Status names it, and the other accounts go on. */
     private void deployBugAndFix() {
+        // A resize from the faults may still be in flight, and would replace the resize below.
+        stage.runFor(2 * ShardRun.SHORT.toMillis());
         cluster.awaitSettled();
         String broken = pick(ACCOUNTS);
         mood.brokenAccount = broken;
