@@ -107,6 +107,10 @@ public final class GroupIdRanges {
             throw new BadFrameException("a group list ignores at most 63 bits and has an even number of at most "
                     + MAX_BYTES + " bounds, found " + ignoredBits + " bits and " + count + " bounds");
         }
+        if (count > body.remaining()) {
+            throw new BadFrameException("a group list of " + count + " bounds needs at least one byte for each, found "
+                    + body.remaining() + " bytes");
+        }
         long[] bounds = new long[count];
         for (int i = 0; i < count; i++) {
             bounds[i] = (i == 0 ? 0 : bounds[i - 1]) + readVarint(body);

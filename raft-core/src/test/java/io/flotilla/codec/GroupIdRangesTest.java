@@ -1,10 +1,15 @@
 package io.flotilla.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.spi.BadFrameException;
+import io.flotilla.testkit.AllocationMeter;
+import java.nio.ByteOrder;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
+import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 
 class GroupIdRangesTest {
@@ -39,5 +44,19 @@ class GroupIdRangesTest {
         StoredRecord record = new StoredRecord.PeerGroupsRecord("b", ranges);
         assertThat(RecordCodec.decode(RecordCodec.encode(record), StoredRecord.PeerGroupsRecord.class))
                 .isEqualTo(record);
+    }
+
+    @Test
+    void truncatedListIsRejectedBeforeItsBoundsAreAllocated() {
+        UnsafeBuffer header = new UnsafeBuffer(new byte[Byte.BYTES + Integer.BYTES]);
+        header.putInt(Byte.BYTES, GroupIdRanges.MAX_BYTES, ByteOrder.LITTLE_ENDIAN);
+
+        assertThatThrownBy(() -> AllocationMeter.bounded(header.capacity(), Long.BYTES, () -> {
+                    PayloadReader body = new PayloadReader();
+                    body.wrap(header, 0, header.capacity());
+                    GroupIdRanges.read(body);
+                }))
+                .isInstanceOf(BadFrameException.class)
+                .hasMessageContaining("307200 bounds");
     }
 }
