@@ -131,6 +131,50 @@
       </build>
     </profile>
     <profile>
+      <!-- -Ppit,pit-properties judges the shrinking properties alone, with fewer tries, on the classes that decide. -->
+      <id>pit-properties</id>
+      <properties><protocol.tries>100</protocol.tries></properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.pitest</groupId>
+            <artifactId>pitest-maven</artifactId>
+            <executions>
+              <execution>
+                <id>pit</id>
+                <configuration>
+                  <targetClasses combine.self="override">
+                    <param>io.flotilla.raft.Election</param>
+                    <param>io.flotilla.raft.Candidate</param>
+                    <param>io.flotilla.raft.Tally</param>
+                    <param>io.flotilla.raft.Quorum</param>
+                    <param>io.flotilla.raft.Follower</param>
+                    <param>io.flotilla.raft.RaftLog</param>
+                    <param>io.flotilla.raft.Outbox</param>
+                    <param>io.flotilla.raft.Durability</param>
+                    <param>io.flotilla.raft.Leader</param>
+                    <param>io.flotilla.raft.Replication</param>
+                    <param>io.flotilla.raft.MembershipChange</param>
+                    <param>io.flotilla.raft.MembershipLog</param>
+                    <param>io.flotilla.raft.ReadIndex</param>
+                    <param>io.flotilla.raft.LeaderReads</param>
+                    <param>io.flotilla.raft.ForwardedReads</param>
+                    <param>io.flotilla.raft.LeaderLease</param>
+                    <param>io.flotilla.raft.LeaseClock</param>
+                  </targetClasses>
+                  <targetTests combine.self="override"><param>io.flotilla.raft.ProtocolProperties</param></targetTests>
+                  <excludedTestClasses combine.self="override"/>
+                  <includedGroups><param>shrinking</param></includedGroups>
+                  <jvmArgs><arg>-Dprotocol.tries=${protocol.tries}</arg><arg>-Dproperty.seed=${property.seed}</arg></jvmArgs>
+                  <parseSurefireConfig>false</parseSurefireConfig>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- The long form of the simulation: -Psim with -Dseeds=10000 or -Dminutes=30 prints its figures. The root says that nothing else runs. -->
       <id>sim</id>
       <properties>

@@ -2,6 +2,7 @@ package io.flotilla.chaos;
 
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.LogWrite;
+import io.flotilla.model.Membership;
 import io.flotilla.model.Message;
 import io.flotilla.model.Update;
 import java.util.List;
@@ -74,6 +75,41 @@ public final class AllChecks implements Checks {
     public void onRead(ProtocolNode node, Update.ReadReady ready) {
         for (Checks each : all) {
             each.onRead(node, ready);
+        }
+    }
+
+    @Override
+    public void onLeaseRead(ProtocolNode node, long index) {
+        for (Checks each : all) {
+            each.onLeaseRead(node, index);
+        }
+    }
+
+    @Override
+    public void onSnapshot(ProtocolNode node, long index, long term, Membership membership) {
+        for (Checks each : all) {
+            each.onSnapshot(node, index, term, membership);
+        }
+    }
+
+    @Override
+    public void onInstalling(ProtocolNode node, Message.SnapshotOffer offer) {
+        for (Checks each : all) {
+            each.onInstalling(node, offer);
+        }
+    }
+
+    @Override
+    public void onLogReplaced(ProtocolNode node, long index) {
+        for (Checks each : all) {
+            each.onLogReplaced(node, index);
+        }
+    }
+
+    @Override
+    public void onInstalled(ProtocolNode node, Message.SnapshotOffer offer) {
+        for (Checks each : all) {
+            each.onInstalled(node, offer);
         }
     }
 

@@ -2,6 +2,7 @@ package io.flotilla.chaos;
 
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.LogWrite;
+import io.flotilla.model.Membership;
 import io.flotilla.model.Message;
 import io.flotilla.model.Update;
 import java.util.List;
@@ -40,6 +41,21 @@ public interface Checks {
 
     /** A read got its index. */
     default void onRead(ProtocolNode node, Update.ReadReady ready) {}
+
+    /** A leader serves a read at {@code index} by its lease. */
+    default void onLeaseRead(ProtocolNode node, long index) {}
+
+    /** A snapshot is saved with this last entry and this membership. */
+    default void onSnapshot(ProtocolNode node, long index, long term, Membership membership) {}
+
+    /** A snapshot is about to replace the log. */
+    default void onInstalling(ProtocolNode node, Message.SnapshotOffer offer) {}
+
+    /** A snapshot up to {@code index} has replaced the log on the disk. A restart follows. */
+    default void onLogReplaced(ProtocolNode node, long index) {}
+
+    /** The replica has restarted with the snapshot. */
+    default void onInstalled(ProtocolNode node, Message.SnapshotOffer offer) {}
 
     /** Everything that was not durable is lost; the state machine holds up to {@code applied}. */
     default void onRestart(ProtocolNode node, long applied) {}

@@ -1,8 +1,13 @@
 package io.flotilla.chaos;
 
+import io.flotilla.codec.MembershipCodec;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryCursor;
+import io.flotilla.model.EntryKind;
+import io.flotilla.model.Membership;
 import java.util.Arrays;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A log as one hash per index, each over its entry and everything before: two logs that agree at an index agree up to
@@ -18,6 +23,8 @@ public final class EntryChain {
 
     private long[] terms = new long[256];
     private long last;
+    /** The membership entries, by index. */
+    private TreeMap<Long, Membership> memberships = new TreeMap<>();
 
     /** An empty log. */
     public EntryChain() {
@@ -30,6 +37,7 @@ public final class EntryChain {
             throw new AssertionError("gap: " + block + " after " + last);
         }
         ensure(block.lastIndex());
+        memberships.tailMap(block.firstIndex()).clear();
         cursor.wrap(block);
         while (cursor.next()) {
             int index = (int) cursor.index();
@@ -39,6 +47,11 @@ public final class EntryChain {
             }
             hashes[index] = hash;
             terms[index] = block.term();
+            if (block.kind() == EntryKind.MEMBERSHIP) {
+                memberships.put(
+                        cursor.index(),
+                        MembershipCodec.decode(cursor.buffer(), cursor.payloadOffset(), cursor.payloadLength()));
+            }
         }
         last = block.lastIndex();
     }
@@ -48,6 +61,14 @@ public final class EntryChain {
         hashes = other.hashes.clone();
         terms = other.terms.clone();
         last = other.last;
+        memberships = new TreeMap<>(other.memberships);
+    }
+
+    /** Becomes equal to the entries of another up to {@code index}. */
+    public void copyFrom(EntryChain other, long index) {
+        copyFrom(other);
+        last = index;
+        memberships.tailMap(index, false).clear();
     }
 
     /** Continues with the entries of another up to {@code index}; the two must agree before. */
@@ -57,7 +78,10 @@ public final class EntryChain {
             hashes[i] = other.hashes[i];
             terms[i] = other.terms[i];
         }
-        last = Math.max(last, index);
+        if (index > last) {
+            memberships.putAll(other.memberships.subMap(last, false, index, true));
+            last = index;
+        }
     }
 
     /** True if both have {@code index} and agree up to it. */
@@ -75,6 +99,17 @@ public final class EntryChain {
 
     public long termAt(long index) {
         return terms[(int) index];
+    }
+
+    /** The index of the last membership entry up to {@code index}; 0 for none. */
+    public long membershipIndexAt(long index) {
+        Long found = memberships.floorKey(index);
+        return found == null ? 0 : found;
+    }
+
+    /** The membership of the last such entry up to {@code index}; null for none. */
+    public @Nullable Membership membershipAt(long index) {
+        return memberships.get(membershipIndexAt(index));
     }
 
     private void ensure(long index) {

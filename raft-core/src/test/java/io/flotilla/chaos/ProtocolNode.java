@@ -13,6 +13,7 @@ import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.Message;
 import io.flotilla.model.Update;
 import io.flotilla.raft.InitialState;
+import io.flotilla.raft.PeerView;
 import io.flotilla.raft.RaftConfig;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RaftObserver;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,8 +47,14 @@ public final class ProtocolNode {
     private final List<Update.ReadReady> reads = new ArrayList<>();
     private final List<Long> readsDropped = new ArrayList<>();
     private final List<Update.TransferEnded> transfers = new ArrayList<>();
+    private final List<Long> snapshotsWanted = new ArrayList<>();
+    private PeerView peers = PeerView.UNLIMITED;
     private RaftNode raft;
     private long nowNs;
+    /** The clock of leases. Unlike protocol time, it advances only together with the other replicas' clocks. */
+    private long realNs;
+
+    private long lastReadId = 1L << 40;
     private long appliedIndex;
     private long applyTo;
     private Message.@Nullable SnapshotOffer acceptedOffer;
@@ -114,6 +122,53 @@ public final class ProtocolNode {
         }
     }
 
+    /** Time passes on both clocks, while the replica gets no tick. */
+    void elapse(long durationNs) {
+        nowNs += durationNs;
+        realNs += durationNs;
+    }
+
+    /** Call before an input. As in the engine, only a group with leases gets the real time. */
+    void observeClock() {
+        if (raft.usesLeases()) {
+            raft.observeClock(realNs);
+        }
+    }
+
+    /** Calls the protocol other than by an input. */
+    void use(Consumer<RaftNode> call) {
+        call.accept(raft);
+        settle();
+    }
+
+    /** Serves a read by the lease. Returns false if there is no valid one. */
+    boolean readByLease() {
+        boolean served = raft.usesLeases() && raft.useLease(realNs);
+        if (served) {
+            checks.onLeaseRead(this, raft.commitIndex());
+        }
+        settle();
+        return served;
+    }
+
+    /** The engine starts the ids of each run at random, so here they fall with each restart. */
+    long nextReadId() {
+        return ++lastReadId;
+    }
+
+    void setPeers(PeerView newPeers) {
+        peers = newPeers;
+        raft.setPeers(peers);
+    }
+
+    /** All writes in flight become durable, with one notice. There must be one. */
+    void syncAll() {
+        while (writes.size() > 1) {
+            save(writes.removeFirst());
+        }
+        sync();
+    }
+
     /** The oldest write in flight becomes durable. @return false if there is none */
     public boolean sync() {
         LogWrite write = writes.pollFirst();
@@ -171,6 +226,7 @@ public final class ProtocolNode {
         membershipWrites.clear();
         ranges.clear();
         sent.clear();
+        acceptedOffer = null;
         gathering = false;
         appliedIndex = applied;
         checks.onRestart(this, applied);
@@ -194,6 +250,17 @@ public final class ProtocolNode {
         settle();
     }
 
+    boolean hasAcceptedOffer() {
+        return acceptedOffer != null;
+    }
+
+    /** Takes the members for which the protocol has asked for a snapshot since the last call. */
+    List<Long> takeSnapshotsWanted() {
+        List<Long> taken = List.copyOf(snapshotsWanted);
+        snapshotsWanted.clear();
+        return taken;
+    }
+
     /** The last snapshot that the protocol has decided to fetch. There must be one. */
     public Message.SnapshotOffer acceptedOffer() {
         return requireNonNull(acceptedOffer, "no snapshot was accepted");
@@ -201,12 +268,16 @@ public final class ProtocolNode {
 
     /** Replaces the log with the accepted snapshot and restarts, as the engine does. */
     public void install(MembershipEntry snapshotMembership) {
-        LogStart start = new LogStart(acceptedOffer().index(), acceptedOffer().indexTerm());
+        Message.SnapshotOffer offer = acceptedOffer();
+        checks.onInstalling(this, offer);
+        LogStart start = new LogStart(offer.index(), offer.indexTerm());
         writes.forEach(this::save);
         disk.save(new LogWrite(
                 config.key(), config.groupUid(), disk.lastWriteId() + 1, null, start.index(), List.of(), 0, start));
         savedMemberships = List.of(snapshotMembership);
+        checks.onLogReplaced(this, start.index());
         restart(start.index());
+        checks.onInstalled(this, offer);
     }
 
     private RaftNode newRaft() {
@@ -216,7 +287,10 @@ public final class ProtocolNode {
 
     private RaftNode newRaft(InitialState start) {
         applyTo = appliedIndex;
-        return new RaftNode(config, start, random, observer, nowNs);
+        lastReadId -= 1 << 20;
+        RaftNode started = new RaftNode(config, start, random, observer, nowNs);
+        started.setPeers(peers);
+        return started;
     }
 
     /** True once the protocol has reported that the group has removed this replica. */
@@ -258,6 +332,7 @@ public final class ProtocolNode {
             acceptedOffer = update.snapshotOffer != null ? update.snapshotOffer : acceptedOffer;
             readsDropped.addAll(update.readsDropped);
             ranges.addAll(update.ranges);
+            snapshotsWanted.addAll(update.snapshotsWanted);
             Update.TransferEnded transfer = update.transfer;
             if (transfer != null) {
                 transfers.add(transfer);
@@ -325,6 +400,10 @@ public final class ProtocolNode {
     /** The time that it knows. */
     public long nowNs() {
         return nowNs;
+    }
+
+    long realNs() {
+        return realNs;
     }
 
     /** The membership that it began with. */

@@ -40,6 +40,10 @@ public final class SafetyChecks implements Checks {
     private final Map<Long, Long> votes = new HashMap<>();
     /** By index and term, as {@link #key}: the hash of everything up to there. */
     private final Map<Long, Long> entries = new HashMap<>();
+    /** By index and term, as {@link #key}: the first block with that entry. A witness's block has no payloads. */
+    private final Map<Long, EntryBlock> originals = new HashMap<>();
+    /** By each index that a leader has announced as stored by all: the members at that time. */
+    private final Map<Long, Set<Long>> membersAtMatch = new HashMap<>();
     /** The committed entries. */
     private final EntryChain committed = new EntryChain();
 
@@ -65,12 +69,25 @@ public final class SafetyChecks implements Checks {
     /** Checks only the rules of these guarantees. */
     SafetyChecks(Membership membership, Set<Guarantee> checked) {
         this.checked = checked;
-        quorums = new Quorums(membership);
+        quorums = new Quorums(membership, this::logOf);
         committedBy = new Majorities(membership);
     }
 
     Quorums quorums() {
         return quorums;
+    }
+
+    /** A replica's log as of its last write. Compacted entries stay in it. */
+    EntryChain logOf(ProtocolNode node) {
+        return view(node).memory;
+    }
+
+    EntryChain diskOf(ProtocolNode node) {
+        return view(node).disk;
+    }
+
+    EntryChain committed() {
+        return committed;
     }
 
     /** The leader of {@code term}; 0 for none. */
@@ -162,6 +179,8 @@ public final class SafetyChecks implements Checks {
                 node,
                 "acknowledges what is not durable",
                 ack);
+        view.acknowledged = Math.max(ack.term() == view.acknowledgedTerm ? view.acknowledged : 0, ack.matchIndex());
+        view.acknowledgedTerm = ack.term();
         NodeView leader = views.get(ack.to());
         if (leader != null && leader.leaderTerm == ack.term()) {
             expect(
@@ -194,13 +213,32 @@ public final class SafetyChecks implements Checks {
                         node,
                         "overwrites what is committed",
                         block);
+                expect(
+                        LEADER_COMPLETENESS,
+                        block.firstIndex() > view.acknowledged || node.raft().term() > view.acknowledgedTerm,
+                        node,
+                        "overwrites what it has acknowledged in this term",
+                        block);
             }
-            view.memory.append(block);
+            append(node, view.memory, block);
             for (long index = block.firstIndex(); index <= block.lastIndex(); index++) {
                 long hash = view.memory.hashAt(index);
                 Long known = entries.putIfAbsent(key(index, block.term()), hash);
                 expect(LOG_MATCHING, known == null || known == hash, node, "breaks log matching at " + index, block);
+                originals.putIfAbsent(key(index, block.term()), block);
             }
+        }
+    }
+
+    /** Gives a witness's entries their payloads back, so that its log can be compared with the others. */
+    private void append(ProtocolNode node, EntryChain chain, EntryBlock block) {
+        if (node.config().mayCampaign()) {
+            chain.append(block);
+            return;
+        }
+        for (long index = block.firstIndex(); index <= block.lastIndex(); index++) {
+            EntryBlock original = originals.getOrDefault(key(index, block.term()), block);
+            chain.append(original.slice(index, index + 1, node.config().groupUid()));
         }
     }
 
@@ -214,17 +252,25 @@ public final class SafetyChecks implements Checks {
             vote(node, hardState.term(), hardState.vote());
         }
         for (EntryBlock block : write.blocks()) {
-            view.disk.append(block);
+            append(node, view.disk, block);
         }
         claimsOnlyWhatIsDurable(node, view);
-        if (committed.last() > 0) {
-            expect(
-                    LEADER_COMPLETENESS,
-                    isDurable(committedBy, committed.last(), committed),
-                    node,
-                    "lost what is committed",
-                    write);
-        }
+        keepsWhatIsCommitted(node, write);
+    }
+
+    @Override
+    public void onLogReplaced(ProtocolNode node, long index) {
+        view(node).disk.copyFrom(committed, index);
+        keepsWhatIsCommitted(node, "a snapshot up to " + index);
+    }
+
+    private void keepsWhatIsCommitted(ProtocolNode node, Object write) {
+        expect(
+                LEADER_COMPLETENESS,
+                committed.last() == 0 || isDurable(committedBy, committed.last(), committed),
+                node,
+                "lost what is committed",
+                write);
     }
 
     @Override
@@ -360,6 +406,11 @@ public final class SafetyChecks implements Checks {
     }
 
     @Override
+    public void onLeaseRead(ProtocolNode node, long index) {
+        expect(LINEARIZABLE_READS, index >= committed.last(), node, "serves a stale read by its lease", index);
+    }
+
+    @Override
     public void onRestart(ProtocolNode node, long applied) {
         NodeView view = view(node);
         view.memory.copyFrom(view.disk);
@@ -391,8 +442,15 @@ public final class SafetyChecks implements Checks {
         }
         expect(LEADER_COMPLETENESS, matched > view.matched, node, "says that all have less than they had", matched);
         view.matched = matched;
-        for (NodeView each : views.values()) {
-            expect(LEADER_COMPLETENESS, each.disk.agrees(view.memory, matched), node, "says that all have", matched);
+        for (long id : membersAtMatch.computeIfAbsent(
+                matched, first -> quorums.membershipOf(node).members().keySet())) {
+            NodeView each = views.get(id);
+            expect(
+                    LEADER_COMPLETENESS,
+                    each != null && each.disk.agrees(view.memory, matched),
+                    node,
+                    "says that all have",
+                    matched);
         }
     }
 
@@ -402,7 +460,8 @@ public final class SafetyChecks implements Checks {
         return found == null ? 0 : found.getValue();
     }
 
-    private void expect(Guarantee guarantee, boolean holds, ProtocolNode node, String what, Object detail) {
+    /** Fails unless the rule holds, or its guarantee is not checked. */
+    void expect(Guarantee guarantee, boolean holds, ProtocolNode node, String what, Object detail) {
         Checks.expect(holds || !checked.contains(guarantee), node, what, detail);
     }
 
@@ -440,5 +499,7 @@ public final class SafetyChecks implements Checks {
         long commit;
         long applied;
         long matched;
+        long acknowledged;
+        long acknowledgedTerm;
     }
 }

@@ -1,6 +1,7 @@
 package io.flotilla.chaos;
 
 import java.util.Locale;
+import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.lifecycle.AroundPropertyHook;
 import net.jqwik.api.lifecycle.PropagationMode;
 import net.jqwik.api.lifecycle.PropertyExecutionResult;
@@ -28,6 +29,11 @@ public final class ScheduleReport implements AroundPropertyHook {
 
     @Override
     public PropertyExecutionResult aroundProperty(PropertyLifecycleContext context, PropertyExecutor property) {
+        Integer tries = Integer.getInteger(Schedules.TRIES_PROPERTY);
+        if (tries != null) {
+            context.attributes().setTries(tries);
+            context.attributes().setShrinking(ShrinkingMode.OFF);
+        }
         PropertyExecutionResult result = property.execute();
         if (!(result.throwable().orElse(null) instanceof Violation shrunk)) {
             return result;

@@ -1,150 +1,261 @@
 package io.flotilla.chaos;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import io.flotilla.model.EntryBlockBuilder;
+import io.flotilla.model.EntryKind;
+import io.flotilla.model.GroupFeatures;
+import io.flotilla.model.KnownStores;
 import io.flotilla.model.LocalInput;
-import io.flotilla.model.MemberSpec;
-import io.flotilla.model.Membership;
 import io.flotilla.model.Message;
-import io.flotilla.raft.RaftConfig;
+import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
-import io.flotilla.testkit.SeededRandom;
+import io.flotilla.raft.Support;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.EnumSet;
-import java.util.List;
-import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.stream.LongStream;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Performs the actions of a {@link Schedule} on {@link ProtocolNode}s, and checks the rules of one guarantee. Each
- * replica has its own clock, and applies its committed entries at once.
+ * Performs the actions of a {@link Schedule} on {@link ProtocolNode}s, as an engine would, and checks the rules of some
+ * guarantees. Each replica has its own clocks, and applies its committed entries at once.
  */
 public final class ScheduleRun {
-    /** Each AppendEntries message carries one entry, so that a follower can have any prefix of the leader's log. */
-    private static final int MAX_MESSAGE_BYTES = 1;
+    /** By the argument of {@code SET_LEASE}. */
+    static final int[] LEASES_MS = {400, 200, 0};
+
+    /** By the argument of {@code ELAPSE}. The last two end a lease on the voters' clocks, but not on the slow one. */
+    static final int[] ELAPSED_MS = {40, 184, 368};
+
+    private static final KnownStores STORES = ProtocolCluster.stores(1, 2, 3, 4, 5);
 
     private final SafetyChecks checks;
-    private final List<ProtocolNode> nodes = new ArrayList<>();
-    /** The messages in flight, by sender and receiver. */
-    private final List<ArrayDeque<Message>> links = new ArrayList<>();
+    private final Checks all;
+    private final ScheduleGroup group;
+    private final ScheduleSnapshots snapshots;
 
-    private long lastId;
+    private final Set<Situation> reached = EnumSet.noneOf(Situation.class);
+
+    private long lastCommand;
 
     public ScheduleRun(Schedule schedule, Guarantee guarantee) {
-        Membership membership = ProtocolCluster.membership(Schedule.VOTERS, Schedule.REPLICAS - Schedule.VOTERS);
-        checks = new SafetyChecks(membership, EnumSet.of(guarantee));
-        Checks all = guarantee == Guarantee.LINEARIZABLE_READS
-                ? new AllChecks(new ReadChecks(checks.quorums()), checks)
-                : checks;
-        for (int id = 1; id <= Schedule.REPLICAS; id++) {
-            RaftConfig usual = ProtocolCluster.config(id);
-            RaftConfig config = new RaftConfig(
-                    usual.key(),
-                    usual.groupUid(),
-                    usual.electionTimeoutNs(),
-                    schedule.preVote(),
-                    schedule.checkQuorum(),
-                    usual.maxInflightBytes(),
-                    usual.maxInflightMessages(),
-                    MAX_MESSAGE_BYTES,
-                    usual.cachedBytes());
-            nodes.add(new ProtocolNode(
-                    config, membership, new DurableImage(usual.groupUid()), new SeededRandom(id), all));
-        }
-        while (links.size() < Schedule.REPLICAS * Schedule.REPLICAS) {
-            links.add(new ArrayDeque<>());
-        }
+        this(schedule, EnumSet.of(guarantee), Checks.NONE);
+    }
+
+    /** @param observer sees every event, also without a guarantee to check */
+    ScheduleRun(Schedule schedule, Set<Guarantee> guarantees, Checks observer) {
+        checks = new SafetyChecks(ScheduleGroup.membership(schedule.roles()), guarantees);
+        Checks reads = guarantees.contains(Guarantee.LINEARIZABLE_READS)
+                ? new AllChecks(new ReadChecks(checks.quorums()), new LeaseChecks(checks))
+                : Checks.NONE;
+        all = guarantees.isEmpty()
+                ? observer
+                : new AllChecks(
+                        checks,
+                        new ElectionChecks(checks),
+                        new MembershipChecks(checks),
+                        new SnapshotChecks(checks),
+                        reads,
+                        Situation.recorder(reached),
+                        observer);
+        group = new ScheduleGroup(schedule, all);
+        snapshots = new ScheduleSnapshots(all);
     }
 
     public SafetyChecks checks() {
         return checks;
     }
 
-    /** Whether a replica knows that a membership with other voters than the initial ones is committed. */
-    public boolean hasChangedVoters() {
-        return nodes.stream()
-                .anyMatch(node -> !node.raft()
-                        .committedMembership()
-                        .membership()
-                        .voters()
-                        .equals(node.membership().voters()));
+    public boolean hasReached(Situation situation) {
+        return reached.contains(situation);
     }
 
-    /** @throws AssertionError if the action breaks a rule of the guarantee */
+    ScheduleGroup group() {
+        return group;
+    }
+
+    /** @throws AssertionError if the action breaks a rule of a guarantee */
     public void perform(Action action) {
         ProtocolNode node = actorOf(action);
         if (node == null) {
             return;
         }
-        switch (action.kind()) {
-            case DELIVER -> node.step(linkOf(action).removeFirst());
-            case DROP -> linkOf(action).removeFirst();
-            case DUPLICATE -> linkOf(action).addLast(linkOf(action).getFirst());
-            case SYNC -> node.sync();
-            case TIMEOUT -> node.advanceTo(Math.max(node.nowNs(), node.raft().nextDeadlineNs()));
-            case HEARTBEAT -> node.step(new LocalInput.HeartbeatDue());
-            case CRASH -> node.restart(0);
-            case PROPOSE -> node.step(new LocalInput.Propose(ProtocolCluster.block(node, "command " + ++lastId)));
-            case READ -> {
-                checks.onReadAsked(node, ++lastId);
-                node.step(new LocalInput.Read(lastId));
-            }
-            case CHANGE -> {
-                long[] hosts = LongStream.rangeClosed(1, Schedule.REPLICAS).toArray();
-                node.step(new LocalInput.Reconfigure(targetOf(action, node), ProtocolCluster.stores(hosts)));
-            }
+        node.observeClock();
+        switch (action.kind().actor) {
+            case GROUP -> new StartingStates(this).reach(action);
+            case RECEIVER -> performOnLink(action, node, linkOf(action));
+            case REPLICA -> performOnReplica(action, node);
+            case LEADER -> performOnLeader(action, node);
         }
+        finish(node);
+    }
+
+    private void finish(ProtocolNode node) {
         while (node.readRange() || node.apply(Integer.MAX_VALUE) > 0) {
             // Each call has done the work.
         }
-        node.takeSent().forEach(message -> link(message.from(), message.to()).addLast(message));
+        for (long member : node.takeSnapshotsWanted()) {
+            snapshots.offer(node, member);
+        }
+        group.collect(node);
     }
 
     /** The replica that takes the action, or that its message is for; null if the action is skipped. */
     @Nullable
     ProtocolNode actorOf(Action action) {
-        ProtocolNode node = nodes.get(action.replica() - 1);
+        ProtocolNode node = switch (action.kind().actor) {
+            case GROUP, REPLICA -> group.running(action.replica());
+            case RECEIVER -> linkOf(action).isEmpty() ? null : group.running(action.argument());
+            case LEADER -> group.leaderFrom(action.replica());
+        };
+        return node != null && hasEffect(action, node) ? node : null;
+    }
+
+    private boolean hasEffect(Action action, ProtocolNode node) {
+        RaftNode raft = node.raft();
         return switch (action.kind()) {
-            case DELIVER, DROP, DUPLICATE -> linkOf(action).isEmpty() ? null : nodes.get(action.peer() - 1);
-            case SYNC -> node.writes().isEmpty() ? null : node;
-            case TIMEOUT -> node.raft().nextDeadlineNs() == Long.MAX_VALUE ? null : node;
-            case CRASH, READ -> node;
-            case HEARTBEAT, CHANGE -> leaderFrom(action.replica());
-            case PROPOSE -> {
-                ProtocolNode leader = leaderFrom(action.replica());
-                yield leader != null && leader.raft().canPropose() ? leader : null;
-            }
+            case SYNC, SYNC_ALL -> !node.writes().isEmpty();
+            case TIMEOUT -> raft.nextDeadlineNs() != Long.MAX_VALUE;
+            case CAMPAIGN, ELECTION_DUE -> raft.role() != RoleKind.LEADER;
+            case LEADER_LOST, SUPPORT, LAPSE -> raft.role() != RoleKind.LEADER && raft.leaderId() != 0;
+            case READ -> node.config().mayCampaign(); // a witness serves no reads
+            case COMPACT -> snapshots.canSave(node);
+            case INSTALL -> snapshots.canInstall(node);
+            case PROPOSE -> raft.canPropose();
+            case OVERDUE, CREDIT, TRANSFER -> isOtherMember(node, action.argument());
+            case OFFER -> isOtherMember(node, action.argument()) && snapshots.canOffer(node);
+            case CHANGE, ADD, REMOVE -> ScheduleGroup.targetOf(action, raft.membership()) != null;
+            default -> true;
         };
     }
 
+    private static boolean isOtherMember(ProtocolNode node, long id) {
+        return id != node.id() && node.raft().membership().members().containsKey(id);
+    }
+
     ArrayDeque<Message> linkOf(Action action) {
-        return link(action.replica(), action.peer());
+        return group.link(action.replica(), action.argument());
     }
 
-    private ArrayDeque<Message> link(long from, long to) {
-        return links.get((int) ((from - 1) * Schedule.REPLICAS + to - 1));
-    }
-
-    /** The members that a change asks for, by host id. */
-    static SortedMap<String, MemberSpec> targetOf(Action change, ProtocolNode leader) {
-        SortedMap<String, MemberSpec> target = new TreeMap<>();
-        Membership now = leader.raft().membership();
-        now.members().forEach((id, member) -> {
-            boolean swaps = id == change.replica() || id == change.peer();
-            boolean votes = now.voters().containsKey(id) != swaps;
-            target.put(member.hostId(), votes ? MemberSpec.voter("") : MemberSpec.learner(""));
-        });
-        return target;
-    }
-
-    private @Nullable ProtocolNode leaderFrom(int replica) {
-        for (int i = 0; i < nodes.size(); i++) {
-            ProtocolNode node = nodes.get((replica - 1 + i) % nodes.size());
-            if (node.raft().role() == RoleKind.LEADER) {
-                return node;
+    private void performOnLink(Action action, ProtocolNode receiver, ArrayDeque<Message> link) {
+        switch (action.kind()) {
+            case DELIVER -> receiver.step(link.removeFirst());
+            case DELIVER_NEWEST -> receiver.step(link.removeLast());
+            case DELIVER_ALL -> {
+                receiver.gather(true);
+                while (!link.isEmpty()) {
+                    receiver.observeClock();
+                    receiver.step(link.removeFirst());
+                }
+                receiver.gather(false);
             }
+            case DROP -> link.removeFirst();
+            case DUPLICATE -> link.addLast(link.getFirst());
+            case DISCONNECT -> {
+                link.clear();
+                ProtocolNode sender = group.running(action.replica());
+                if (sender != null) {
+                    sender.step(new LocalInput.Unreachable(receiver.id()));
+                    finish(sender);
+                }
+            }
+            default -> throw new IllegalArgumentException(action.toString());
         }
-        return null;
+    }
+
+    private void performOnReplica(Action action, ProtocolNode node) {
+        switch (action.kind()) {
+            case SYNC -> node.sync();
+            case SYNC_ALL -> node.syncAll();
+            case CRASH -> node.restart(snapshots.indexOf(node));
+            case RESTART -> node.stopAndStart();
+            case TIMEOUT -> node.advanceTo(Math.max(node.nowNs(), node.raft().nextDeadlineNs()));
+            case ELAPSE -> {
+                long slowNs = ELAPSED_MS[action.argument()] * 1_000_000L;
+                group.started().forEach(each -> each.elapse(each.equals(node) ? slowNs : slowNs + slowNs / 10));
+            }
+            case CAMPAIGN -> node.step(new LocalInput.Campaign());
+            case ELECTION_DUE -> node.step(new LocalInput.ElectionDue());
+            case LEADER_LOST -> node.step(new LocalInput.LeaderLost());
+            case RESUME -> node.step(new LocalInput.Resume(ProtocolCluster.ELECTION_TIMEOUT_NS));
+            case SUPPORT -> {
+                node.use(raft -> raft.support().relyOnPulses());
+                setLiveness(node, Support.Liveness.PULSES);
+            }
+            case LAPSE -> {
+                if (action.argument() == 0) {
+                    node.use(raft -> raft.support().stopRelying(node.nowNs()));
+                } else {
+                    setLiveness(node, action.argument() == 1 ? Support.Liveness.SILENT : Support.Liveness.LOST);
+                }
+            }
+            case READ -> read(node);
+            case COMPACT -> {
+                long saved = snapshots.save(node);
+                node.step(new LocalInput.Compact(new long[] {saved, saved - 1, Long.MAX_VALUE}[action.argument()]));
+            }
+            case INSTALL -> snapshots.install(node);
+            default -> throw new IllegalArgumentException(action.toString());
+        }
+    }
+
+    private void setLiveness(ProtocolNode member, Support.Liveness liveness) {
+        ProtocolNode leader = group.running(member.raft().leaderId());
+        if (leader != null) {
+            leader.use(raft -> raft.support().setLiveness(member.id(), liveness, leader.nowNs(), leader.nowNs()));
+            finish(leader);
+        }
+    }
+
+    private void read(ProtocolNode node) {
+        long readId = node.nextReadId();
+        checks.onReadAsked(node, readId);
+        node.step(new LocalInput.Read(readId));
+    }
+
+    private void performOnLeader(Action action, ProtocolNode leader) {
+        int argument = action.argument();
+        switch (action.kind()) {
+            case PROPOSE -> propose(leader, argument + 1);
+            case HEARTBEAT -> leader.step(new LocalInput.HeartbeatDue());
+            case SEND_COMMIT -> leader.step(new LocalInput.CommitDue());
+            case SEND_MATCH -> leader.step(new LocalInput.MatchDue());
+            case OVERDUE -> leader.step(new LocalInput.ResponseOverdue(argument));
+            case CREDIT -> {
+                if (group.toggleCredit(leader.id(), argument)) {
+                    leader.step(new LocalInput.CreditAvailable(argument));
+                }
+            }
+            case OFFER -> snapshots.offer(leader, argument);
+            case TRANSFER -> leader.step(new LocalInput.Transfer(argument));
+            case STEP_DOWN -> leader.step(new LocalInput.StepDown());
+            case STEP_DOWN_AND_WAIT -> leader.step(new LocalInput.StepDownAndWait());
+            case LEASE_READ -> {
+                if (!leader.readByLease()) {
+                    read(leader);
+                }
+            }
+            case SET_LEASE ->
+                leader.step(new LocalInput.SetFeatures(
+                        new GroupFeatures(GroupFeatures.LEASES, LEASES_MS[argument], false)));
+            case CHANGE, ADD, REMOVE ->
+                leader.step(new LocalInput.Reconfigure(
+                        requireNonNull(
+                                ScheduleGroup.targetOf(action, leader.raft().membership())),
+                        STORES));
+            case RECORD_STORES -> leader.step(new LocalInput.StoresKnown(STORES));
+            default -> throw new IllegalArgumentException(action.toString());
+        }
+    }
+
+    private void propose(ProtocolNode leader, int commands) {
+        EntryBlockBuilder builder = new EntryBlockBuilder();
+        for (int i = 0; i < commands; i++) {
+            builder.add(EntryKind.COMMAND, ("command " + ++lastCommand).getBytes(UTF_8));
+        }
+        RaftNode raft = leader.raft();
+        leader.step(
+                new LocalInput.Propose(builder.build(raft.lastIndex() + 1, raft.term(), ProtocolCluster.GROUP_UID)));
     }
 }

@@ -1,6 +1,5 @@
 package io.flotilla.chaos;
 
-import io.flotilla.model.MemberRole;
 import io.flotilla.model.Message;
 import io.flotilla.raft.RaftNode;
 import java.util.ArrayList;
@@ -34,25 +33,64 @@ final class ScheduleTrace {
     }
 
     private static String describe(Action action, ProtocolNode node, ScheduleRun run) {
-        String replica = "replica " + node.id();
-        return switch (action.kind()) {
-            case DELIVER -> replica + " receives " + describe(run.linkOf(action).getFirst());
-            case DROP -> replica + " misses " + describe(run.linkOf(action).getFirst());
-            case DUPLICATE ->
-                "the network duplicates " + describe(run.linkOf(action).getFirst());
-            case SYNC -> replica + " syncs its oldest log write";
-            case TIMEOUT -> replica + " times out";
-            case HEARTBEAT -> replica + " sends heartbeats";
-            case CRASH -> replica + " crashes and restarts";
-            case PROPOSE -> replica + " gets a command";
-            case READ -> replica + " gets a read";
-            case CHANGE ->
-                replica + " is asked for the voters "
-                        + ScheduleRun.targetOf(action, node).entrySet().stream()
-                                .filter(member -> member.getValue().role() == MemberRole.VOTER)
-                                .map(member -> member.getKey().replace("host-", ""))
-                                .toList();
-        };
+        int argument = action.argument();
+        String peer = "replica " + argument;
+        return "replica " + node.id() + " "
+                + switch (action.kind()) {
+                    case START_ELECTED -> "is elected";
+                    case START_JOINING -> "is elected, and appends a joint entry that swaps " + digits(argument);
+                    case START_JOINT -> "is elected, and all store a joint entry that swaps " + digits(argument);
+                    case START_COMPACTED -> "is elected, and compacts entries that " + peer + " lacks";
+                    case START_DIVERGED -> "stores entries alone, while " + peer + " replaces it as leader";
+                    case START_LEASED -> "is elected, and gets a lease of " + ScheduleRun.LEASES_MS[0] + " ms";
+                    case DELIVER -> "receives " + describe(run.linkOf(action).getFirst());
+                    case DELIVER_NEWEST ->
+                        "receives early " + describe(run.linkOf(action).getLast());
+                    case DELIVER_ALL ->
+                        "receives " + run.linkOf(action).size() + ", up to "
+                                + describe(run.linkOf(action).getLast());
+                    case DROP -> "misses " + describe(run.linkOf(action).getFirst());
+                    case DISCONNECT -> "loses its connection from replica " + action.replica();
+                    case DUPLICATE ->
+                        "will twice get " + describe(run.linkOf(action).getFirst());
+                    case SYNC -> "syncs its oldest log write";
+                    case SYNC_ALL -> "syncs all its log writes";
+                    case CRASH -> "crashes and restarts";
+                    case RESTART -> "stops and restarts";
+                    case TIMEOUT, ELECTION_DUE -> "times out";
+                    case ELAPSE -> "sees " + ScheduleRun.ELAPSED_MS[argument] + " ms pass, and the others 10 % more";
+                    case CAMPAIGN -> "starts an election";
+                    case LEADER_LOST -> "presumes its leader dead";
+                    case RESUME -> "resumes its timers";
+                    case SUPPORT -> "and its leader rely on pulses";
+                    case LAPSE -> argument == 0 ? "stops relying on pulses" : "loses its leader's support";
+                    case READ -> "gets a read";
+                    case COMPACT -> "saves a snapshot, and compacts its log";
+                    case INSTALL ->
+                        "installs the snapshot up to " + node.acceptedOffer().index();
+                    case PROPOSE -> argument == 0 ? "gets a command" : "gets " + (argument + 1) + " commands";
+                    case HEARTBEAT -> "sends heartbeats";
+                    case SEND_COMMIT -> "sends its commit index";
+                    case SEND_MATCH -> "sends the index that all have stored";
+                    case OVERDUE -> "misses a response of " + peer;
+                    case CREDIT -> "loses or regains its credit for " + peer;
+                    case OFFER -> "offers a snapshot to " + peer;
+                    case TRANSFER -> "transfers its leadership to " + peer;
+                    case STEP_DOWN -> "steps down";
+                    case STEP_DOWN_AND_WAIT -> "steps down, and waits for another leader";
+                    case LEASE_READ -> "gets a lease read";
+                    case SET_LEASE -> "is asked for a lease of " + ScheduleRun.LEASES_MS[argument] + " ms";
+                    case CHANGE -> "is asked to swap the roles of " + digits(argument);
+                    case ADD ->
+                        "is asked to add a "
+                                + List.of("voter", "learner", "witness").get(argument);
+                    case REMOVE -> "is asked to remove " + peer;
+                    case RECORD_STORES -> "learns the stores of its members";
+                };
+    }
+
+    private static String digits(int ids) {
+        return Integer.toString(ids).replaceAll("\\B", ", ");
     }
 
     private static String describe(Message message) {
@@ -61,6 +99,8 @@ final class ScheduleTrace {
             detail = ", " + (append.blocks().isEmpty() ? "probe" : "entry") + " after " + append.previousIndex();
         } else if (message instanceof Message.ReplicateAck ack) {
             detail = ", index " + ack.matchIndex();
+        } else if (message instanceof Message.SnapshotOffer offer) {
+            detail = ", index " + offer.index();
         } else if (message instanceof Message.VoteResponse vote) {
             detail = vote.granted() ? ", granted" : ", refused";
         } else if (message instanceof Message.PreVoteResponse vote) {
@@ -73,6 +113,7 @@ final class ScheduleTrace {
     private static String stateOf(ProtocolNode node) {
         RaftNode raft = node.raft();
         return node.id() + ": " + raft.role().name().toLowerCase(Locale.ROOT) + ", term " + raft.term() + ", last "
-                + raft.lastIndex() + ", durable " + raft.durableIndex() + ", commit " + raft.commitIndex();
+                + raft.lastIndex() + ", durable " + raft.durableIndex() + ", commit " + raft.commitIndex()
+                + (raft.membershipIndex() == 0 ? "" : "; " + ScheduleGroup.describe(raft.membership()));
     }
 }

@@ -37,7 +37,16 @@ enum PlantedMistake {
                     "message.previousIndex() > log.lastIndex()")),
     APPLY_BEFORE_THE_COMMIT(
             "stateMachineSafety",
-            new Edit("RaftLog", "return Math.min(commit, memory.durableIndex());", "return memory.durableIndex();"));
+            new Edit("RaftLog", "return Math.min(commit, memory.durableIndex());", "return memory.durableIndex();")),
+    JOINT_ELECTION_WITHOUT_THE_OLD_VOTERS(
+            "electionSafety",
+            new Edit("Tally", "replicas.incoming(), replicas.outgoing())", "replicas.incoming(), new int[0])")),
+    NO_CHECK_OF_A_SNAPSHOTS_TERM(
+            "logMatching",
+            new Edit("RaftLog", "index > commit && termAt(index) != term", "index > commit && index > lastIndex()")),
+    LEASE_AFTER_A_TRANSFER("linearizableReads", new Edit("Leader", "reads().lease.disable();", "")),
+    LEASE_WITHOUT_A_MARGIN_FOR_DRIFT(
+            "linearizableReads", new Edit("LeaderLease", "durationNs - durationNs / 10", "durationNs"));
 
     private record Edit(String type, String right, String wrong) {}
 

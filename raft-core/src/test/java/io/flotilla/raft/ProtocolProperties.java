@@ -8,6 +8,7 @@ import io.flotilla.chaos.Schedule;
 import io.flotilla.chaos.ScheduleReport;
 import io.flotilla.chaos.ScheduleRun;
 import io.flotilla.chaos.Schedules;
+import io.flotilla.chaos.Situation;
 import io.flotilla.sim.run.Replay;
 import net.jqwik.api.AfterFailureMode;
 import net.jqwik.api.Arbitrary;
@@ -17,6 +18,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.PropertyDefaults;
 import net.jqwik.api.Provide;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 import net.jqwik.api.lifecycle.AddLifecycleHook;
 import net.jqwik.api.statistics.Statistics;
 
@@ -33,38 +35,53 @@ class ProtocolProperties {
     private static final int MIN_PERCENT = 2;
 
     @Property
+    @Tag("shrinking")
     void electionSafety(@ForAll("schedules") Schedule schedule) {
         ScheduleRun run = run(schedule, Guarantee.ELECTION_SAFETY);
         expectOften("three terms have a leader", run.checks().leadersSeen() >= 3);
+        expectOften("a leader is elected in joint consensus", run.hasReached(Situation.JOINT_ELECTION));
+        expectOften("a transfer starts an election", run.hasReached(Situation.TRANSFER));
     }
 
     @Property
+    @Tag("shrinking")
     void logMatching(@ForAll("schedules") Schedule schedule) {
         ScheduleRun run = run(schedule, Guarantee.LOG_MATCHING);
         expectOften("a follower replaces entries", run.checks().truncations() > 0);
+        expectOften("a snapshot is installed", run.hasReached(Situation.INSTALL));
     }
 
     @Property
+    @Tag("shrinking")
     void leaderCompleteness(@ForAll("schedules") Schedule schedule) {
         ScheduleRun run = run(schedule, Guarantee.LEADER_COMPLETENESS);
-        expectOften("the voters change", run.hasChangedVoters());
+        expectOften("the voters change", run.hasReached(Situation.NEW_VOTERS));
+        expectOften("a replica learns of its removal", run.hasReached(Situation.REMOVAL));
     }
 
     @Property
+    @Tag("shrinking")
     void stateMachineSafety(@ForAll("schedules") Schedule schedule) {
         ScheduleRun run = run(schedule, Guarantee.STATE_MACHINE_SAFETY);
         expectOften("ten entries are committed", run.checks().committedIndex() >= 10);
     }
 
     @Property
-    void linearizableReads(@ForAll("schedules") Schedule schedule) {
+    @Tag("shrinking")
+    void linearizableReads(@ForAll("schedulesWithReads") Schedule schedule) {
         ScheduleRun run = run(schedule, Guarantee.LINEARIZABLE_READS);
         expectOften("a read is served", run.checks().readsServed() > 0);
+        expectOften("a lease serves a read", run.hasReached(Situation.LEASE_READ));
     }
 
     @Provide
     Arbitrary<Schedule> schedules() {
         return Schedules.any();
+    }
+
+    @Provide
+    Arbitrary<Schedule> schedulesWithReads() {
+        return Schedules.withReads();
     }
 
     private static ScheduleRun run(Schedule schedule, Guarantee guarantee) {
@@ -79,7 +96,8 @@ class ProtocolProperties {
 
     /** Fails the property if the generated schedules rarely reach a situation that tests its guarantee. */
     private static void expectOften(String situation, boolean reached) {
-        if (System.getProperty(Schedules.REPLAY_PROPERTY) == null) {
+        if (System.getProperty(Schedules.REPLAY_PROPERTY) == null
+                && System.getProperty(Schedules.TRIES_PROPERTY) == null) {
             Statistics.label(situation)
                     .collect(reached)
                     .coverage(share -> share.check(true).percentage(percent -> percent >= MIN_PERCENT));
