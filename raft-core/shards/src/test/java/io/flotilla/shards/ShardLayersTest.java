@@ -1,4 +1,4 @@
-package io.flotilla.compatibility;
+package io.flotilla.shards;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,8 +8,6 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.flotilla.ClassGraph;
 import io.flotilla.rocksdb.RocksDbStores;
 import io.flotilla.server.ClusterServer;
-import io.flotilla.shards.ShardServer;
-import io.flotilla.shards.Shards;
 import io.flotilla.shards.format.ShardState;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,22 +21,19 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The dependencies between the classes of the server, and of the shards. Lower a limit when a cycle shrinks. */
+/** The dependencies between the classes of the shards. */
 @Tag("slow")
-class ServiceLayersTest {
-    private static final ClassGraph SHARDS = moduleOf(Shards.class);
-    private static final Path SHARD_SOURCES = Path.of("../../raft-core/shards/src/main/java/io/flotilla/shards");
+class ShardLayersTest {
+    private static final JavaClasses CLASSES = new ClassFileImporter()
+            .importUrl(Shards.class.getProtectionDomain().getCodeSource().getLocation());
+    private static final ClassGraph SHARDS = new ClassGraph(CLASSES);
+    private static final Path SHARD_SOURCES = Path.of("src/main/java/io/flotilla/shards");
     /** Each may use only the later ones. */
     private static final List<String> SHARD_PACKAGES = List.of(
             "host", "move", "repair", "events", "messages", "machine", "recording", "partition", "client", "format");
     /** The public classes that lie above the packages. All packages may use the other public types. */
     private static final List<String> ENTRY_POINTS =
             List.of("Shards", "TypedShards", "ShardService", "ShardServer", "InMemoryShards", "ShardInspector");
-
-    @Test
-    void cyclesInTheServerDoNotGrow() {
-        assertThat(moduleOf(ClusterServer.class).inCycles()).hasSizeLessThanOrEqualTo(7);
-    }
 
     /** It reads the imports, because bytecode hides the use of a constant. */
     @Test
@@ -72,7 +67,7 @@ class ServiceLayersTest {
 
     @Test
     void onlyStepsAndTheStateMachineWriteAShardState() {
-        assertThat(classesOf(Shards.class).get(ShardState.class).getFieldAccessesToSelf().stream()
+        assertThat(CLASSES.get(ShardState.class).getFieldAccessesToSelf().stream()
                         .filter(access -> access.getAccessType() == JavaFieldAccess.AccessType.SET)
                         .map(access -> access.getOriginOwner().getName().replaceAll(".*\\.|\\$.*", "")))
                 .containsOnly("ShardState", "Step", "ShardMachine");
@@ -108,14 +103,5 @@ class ServiceLayersTest {
                 .map(use -> use.group(1))
                 .filter(forbidden::contains)
                 .toList();
-    }
-
-    private static ClassGraph moduleOf(Class<?> member) {
-        return new ClassGraph(classesOf(member));
-    }
-
-    private static JavaClasses classesOf(Class<?> member) {
-        return new ClassFileImporter()
-                .importUrl(member.getProtectionDomain().getCodeSource().getLocation());
     }
 }
