@@ -9,18 +9,39 @@ permissions:
   contents: read
 
 jobs:
-  ci:
+  phase:
+    name: ${{ matrix.phase }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        phase: [quick, static, virtual, slow, long, spec, release-tests, examples, chaos]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
-          fetch-depth: 0 # the static checks compare with the last release
+          fetch-depth: 0 # the static checks and the choice of release tests compare with earlier commits
           persist-credentials: false
-      - uses: actions/setup-java@v4
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
-          java-version: 17
-          cache: maven
-      # Tests mount disks and create network namespaces, which needs root.
-      - run: sudo --preserve-env env "PATH=$PATH" .ci/run --no-skips
+          java-version: | # the last one builds, and DeterminismTest repeats a run on the first
+            25
+            17
+      # The phases need different plugins, so each has its own cache.
+      - uses: actions/cache@v6
+        with:
+          path: ~/.m2/repository
+          key: maven-${{ matrix.phase }}-${{ hashFiles('pom.xml', '*/pom.xml', '*/*/pom.xml', '*/*/*/pom.xml') }}
+          restore-keys: maven-${{ matrix.phase }}-
+      # Tests mount disks and create network namespaces, which needs root. Maven would then use root's own repository.
+      - name: .ci/run ${{ matrix.phase }}
+        env:
+          PHASE: ${{ matrix.phase }}
+          BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
+        run: |
+          mkdir -p "$HOME/.m2/repository"
+          sudo --preserve-env env "PATH=$PATH" "JAVA25_HOME=$JAVA_HOME_25_X64" \
+            "MAVEN_OPTS=-Dmaven.repo.local=$HOME/.m2/repository" .ci/run --no-skips "--base=$BASE" "$PHASE"
+      - name: Let the cache read the files that root has downloaded
+        run: sudo chown -R "$(id -u):$(id -g)" "$HOME/.m2"
