@@ -20,11 +20,22 @@ class ReleasedProgramTest {
     private static final String RELEASE_07 = "a7d10047";
     private static final String RELEASE_08 = "eb7e2986";
     private static final String RELEASE_09 = "d6df9380";
+    private static final String RELEASE_010 = "d68df7ef";
 
     private final Path directory;
 
     ReleasedProgramTest(@TempDir Path directory) {
         this.directory = directory;
+    }
+
+    @Test
+    void apiAndToolAnswerAsInRelease010() throws Exception {
+        assertThat(run(RELEASE_010)).contains("right: calls");
+    }
+
+    @Test
+    void dataOfRelease010IsKept() throws Exception {
+        assertThat(run(RELEASE_010, "check", directory.resolve("fixture"))).contains("right: check");
     }
 
     @Test
