@@ -39,6 +39,7 @@ class ReleasedProgramTest {
     }
 
     @Test
+    @Tag("release")
     void apiAndToolAnswerAsInRelease09() throws Exception {
         assertThat(run(RELEASE_09)).contains("right: calls");
     }
@@ -55,6 +56,7 @@ class ReleasedProgramTest {
     }
 
     @Test
+    @Tag("release")
     void dataOfRelease08IsKept() throws Exception {
         assertThat(run(RELEASE_08, "check", directory.resolve("fixture"))).contains("right: check");
     }
