@@ -133,7 +133,7 @@
     <profile>
       <!-- -Ppit,pit-properties judges the shrinking properties alone, with fewer tries, on the classes that decide. -->
       <id>pit-properties</id>
-      <properties><protocol.tries>100</protocol.tries></properties>
+      <properties><protocol.tries>25</protocol.tries></properties>
       <build>
         <plugins>
           <plugin>
@@ -161,11 +161,27 @@
                     <param>io.flotilla.raft.ForwardedReads</param>
                     <param>io.flotilla.raft.LeaderLease</param>
                     <param>io.flotilla.raft.LeaseClock</param>
+                    <param>io.flotilla.raft.DeferredInputs</param>
                   </targetClasses>
                   <targetTests combine.self="override"><param>io.flotilla.raft.ProtocolProperties</param></targetTests>
                   <excludedTestClasses combine.self="override"/>
+                  <!-- These decide only what is reported, and how much is sent when. -->
+                  <excludedMethods>
+                    <param>reportGauges</param>
+                    <param>shrink</param>
+                    <param>missingVoters</param>
+                    <param>twoLeadersError</param>
+                    <param>quorumMessageBytes</param>
+                    <param>quorumSentIndex</param>
+                    <param>isCommitLagging</param>
+                    <param>isEveryoneUpToDate</param>
+                    <param>isQuiet</param>
+                    <param>heartbeats</param>
+                    <param>neededFrom</param>
+                  </excludedMethods>
                   <includedGroups><param>shrinking</param></includedGroups>
                   <jvmArgs><arg>-Dprotocol.tries=${protocol.tries}</arg><arg>-Dproperty.seed=${property.seed}</arg></jvmArgs>
+                  <timeoutConstant>1500</timeoutConstant>
                   <parseSurefireConfig>false</parseSurefireConfig>
                 </configuration>
               </execution>

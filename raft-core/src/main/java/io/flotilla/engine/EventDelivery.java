@@ -60,8 +60,11 @@ record EventDelivery(WorkerParts parts, PeerEvents peers) {
             for (int j = 0; j < write.blocks().size(); j++) {
                 parts.counters.onLogBytes(write.blocks().get(j).length());
             }
-            Replica replica = parts.groups.find(write.key().groupId(), write.groupUid());
-            if (replica != null && Objects.equals(replica.key(), write.key())) {
+            Replica replica = parts.groups.peek(write.key().groupId());
+            if (replica != null
+                    && replica.groupUid() == write.groupUid()
+                    && Objects.equals(replica.key(), write.key())
+                    && !parts.groups.steady().tryDeferDurable(replica, write.writeId(), parts.services)) {
                 parts.groups.input(replica, new LocalInput.Durable(write.writeId()));
                 parts.groups.processIfBatchIsFull();
             }

@@ -59,7 +59,8 @@ record FrameDelivery(WorkerParts parts) {
     }
 
     private void deliver(Message message, InboundBatch batch) {
-        Replica replica = parts.groups.find(message.groupId(), message.groupUid());
+        Replica found = parts.groups.peek(message.groupId());
+        Replica replica = found != null && found.groupUid() == message.groupUid() ? found : null;
         if ((replica == null || replica.failure() != null)
                 && (message instanceof Message.Removed || message instanceof Message.Invite)) {
             parts.context.events().onMessageForInactive(message);
@@ -79,7 +80,9 @@ record FrameDelivery(WorkerParts parts) {
             return;
         }
         if (parts.memberChecks.isAuthentic(replica, message, batch)) {
-            Message admitted = parts.refusedAppends.admit(replica, message);
+            Message admitted = parts.groups.steady().tryDefer(replica, message, parts.services)
+                    ? null
+                    : parts.refusedAppends.admit(replica, message);
             if (admitted != null) {
                 receive(replica, admitted);
             }

@@ -79,6 +79,7 @@ final class WorkerParts {
     final Compaction compaction;
     final LogReclaimer reclaimer;
     final ReadStall readStall;
+    final WorkerServices services;
 
     WorkerParts(int number, EngineContext context) {
         this.number = number;
@@ -89,8 +90,8 @@ final class WorkerParts {
         timerEntries = new TimerEntryScheduler(inbox);
         admission =
                 new Admission(inbox, timers, context.links(), context.limits().groupsInProgress());
-        groups =
-                new ActiveReplicas(timers, admission, new LinkTurns(context.links(), timers), config, context.limits());
+        groups = new ActiveReplicas(
+                timers, admission, new LinkTurns(context.links(), timers), config, context.limits(), counters);
         outbound = new Outbound(context.links(), timers::nowNs, inbox::wake);
         appends = new AppendFlow(groups, outbound, context.logReader(), inbox);
         refusedAppends = new RefusedAppends(groups, timers);
@@ -111,7 +112,7 @@ final class WorkerParts {
         compaction = new Compaction(
                 groups, timers, context.incarnations(), context.transfers().diskSpace());
         reclaimer = new LogReclaimer(number, context.logBudget(), groups, timers, compaction);
-        WorkerServices services = createServices();
+        services = createServices();
         Lifecycle.Host host = new Lifecycle.Host(
                 config,
                 context.limits(),

@@ -21,6 +21,7 @@ import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.ApplyWork;
 import io.flotilla.engine.worker.Inbox;
 import io.flotilla.engine.worker.Outbound;
+import io.flotilla.engine.worker.SteadyReplicas;
 import io.flotilla.engine.worker.TimerEntryScheduler;
 import io.flotilla.engine.worker.Timers;
 import io.flotilla.engine.worker.WorkerEvent;
@@ -62,7 +63,7 @@ import org.slf4j.LoggerFactory;
  * Routes the output of a step worker's replicas to frames, write batches, the log reader and user-code threads. Owned
  * by the step worker.
  */
-final class WorkerServices implements ReplicaServices {
+final class WorkerServices implements ReplicaServices, SteadyReplicas.Output {
     private static final Logger LOG = LoggerFactory.getLogger(WorkerServices.class);
 
     private final Inbox inbox;
@@ -290,6 +291,11 @@ final class WorkerServices implements ReplicaServices {
     @Override
     public Completions completions() {
         return context.completions();
+    }
+
+    @Override
+    public void touch(Replica replica) {
+        groups.touch(replica);
     }
 
     @Override

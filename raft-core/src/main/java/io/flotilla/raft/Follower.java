@@ -37,6 +37,11 @@ class Follower extends Role {
         reliesOnPulses = value;
     }
 
+    /** Whether no timer needs the leader's messages, and no read is pending. */
+    boolean isSteady() {
+        return reliesOnPulses && (reads == null || reads.pendingCount() == 0);
+    }
+
     @Override
     RoleKind kind() {
         return RoleKind.FOLLOWER;

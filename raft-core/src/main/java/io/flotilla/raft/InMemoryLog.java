@@ -135,9 +135,14 @@ final class InMemoryLog {
                 : end - written == 1
                         ? List.of(blocks[written])
                         : Arrays.asList(Arrays.copyOfRange(blocks, written, end));
+        markWritten(writeId);
+        return taken;
+    }
+
+    /** Assigns the unwritten blocks to {@code writeId}. */
+    void markWritten(long writeId) {
         Arrays.fill(writeIds, written, end, writeId);
         written = end;
-        return taken;
     }
 
     /** Records that every write up to {@code writeId} is durable. */

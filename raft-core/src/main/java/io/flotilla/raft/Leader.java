@@ -107,6 +107,11 @@ final class Leader extends Role {
         return hasNothingPending() && replication.isEveryoneUpToDate();
     }
 
+    /** Whether only entries are pending here, so that a report that commits none causes nothing else either. */
+    boolean isSteady() {
+        return hasNothingPending() && !removalNoticePending && !isCommitAwaited();
+    }
+
     /** Whether no membership change, transfer or read is in progress. */
     boolean hasNothingPending() {
         return !changing && raft().transferTarget() == 0 && pendingReadRound() == 0;

@@ -73,6 +73,17 @@ final class Outbox {
         hasUnflushed = true;
     }
 
+    /** Holds the acknowledgement of a write that {@link DeferredInputs} has issued. No later write may hold one. */
+    void holdUntilDurable(ReplicateAck ack, long writeId) {
+        hold(heldForWrite, new Held(ack, writeId));
+        releasingWrite = Math.min(releasingWrite, writeId);
+    }
+
+    /** Whether a message waits for a write. Unlike {@link #heldCount}, it reads no queue. */
+    boolean holdsMessages() {
+        return releasingWrite != Long.MAX_VALUE;
+    }
+
     /** The number of messages that wait for a write. */
     int heldCount() {
         return heldForTerm.size() + heldForWrite.size();

@@ -324,6 +324,17 @@ final class Raft {
         }
     }
 
+    /** Records the last of the leader's messages that {@link DeferredInputs} has taken. */
+    void onDeferredContact(long leader, long leaderTerm, long heardNs) {
+        Invariants.check(
+                leaderTerm == term && isVoteDurable() && !log.hasUnwritten(),
+                "the protocol has run ahead of its deferred entries: their term, term",
+                leaderTerm,
+                term);
+        nowNs = heardNs;
+        onLeaderContact(leader);
+    }
+
     long leaderHeardNs() {
         return leaderHeardNs;
     }
@@ -400,6 +411,10 @@ final class Raft {
 
     IndexedMembership replicas() {
         return replicas;
+    }
+
+    Durability durability() {
+        return durability;
     }
 
     RaftLog log() {

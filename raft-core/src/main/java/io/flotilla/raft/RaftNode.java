@@ -22,10 +22,13 @@ import org.jspecify.annotations.Nullable;
  * thread.
  *
  * <p>Internally, {@link Raft} holds the state and the role, {@code RaftLog} the log, and {@code Outbox} the messages
- * that wait for a write.
+ * that wait for a write. A steady replica can take some inputs without a step; see {@link DeferredInputs}.
  */
 public final class RaftNode {
-    private final Raft raft;
+    /** Use {@link #raft()}, except for the key, the term, the role, the leader and the membership. */
+    private final Raft state;
+    /** Null unless the replica is steady. */
+    private @Nullable DeferredInputs deferred;
     /** Whether the update has been returned to the caller and not yet cleared. */
     private boolean taken;
 
@@ -35,7 +38,7 @@ public final class RaftNode {
      * @throws ProtocolError if that state is inconsistent, for example if the state machine is ahead of the log
      */
     public RaftNode(RaftConfig config, InitialState start, RandomSource random, RaftObserver observer, long nowNs) {
-        raft = new Raft(config, start, random, observer, nowNs);
+        state = new Raft(config, start, random, observer, nowNs);
     }
 
     /**
@@ -46,7 +49,7 @@ public final class RaftNode {
      */
     public void step(Message message, long nowNs) {
         clearTaken();
-        raft.step(message, nowNs);
+        raft().step(message, nowNs);
     }
 
     /**
@@ -55,7 +58,7 @@ public final class RaftNode {
      */
     public void notifyIfRemoved(long from, long nowNs) {
         clearTaken();
-        raft.notifyIfRemoved(from, nowNs);
+        raft().notifyIfRemoved(from, nowNs);
     }
 
     /**
@@ -65,21 +68,21 @@ public final class RaftNode {
      */
     public void step(LocalInput input, long nowNs) {
         if (input instanceof LocalInput.Applied applied) {
-            raft.onApplied(applied.index(), nowNs); // adds nothing to the update, which therefore need not be read
+            raft().onApplied(applied.index(), nowNs); // adds nothing to the update, which therefore need not be read
             return;
         }
         clearTaken();
-        raft.step(input, nowNs);
+        raft().step(input, nowNs);
     }
 
     /** Makes this replica ask for credit before it sends entries. Without this call, links have no limit. */
     public void setPeers(PeerView peers) {
-        raft.peers = peers;
+        raft().peers = peers;
     }
 
     /** Whether the removal of a replica is known to be committed. */
     public boolean isRemoved(long replicaId) {
-        return raft.log().memberships().isRemoved(replicaId, commitIndex());
+        return raft().log().memberships().isRemoved(replicaId, commitIndex());
     }
 
     /**
@@ -93,8 +96,8 @@ public final class RaftNode {
     public boolean mayHaveReassignedId(Message message) {
         long id = message.from();
         return (leaderId() == 0 || leaderId() == id)
-                && message.term() > raft.log().lastTerm()
-                && id != raft.selfId()
+                && message.term() > raft().log().lastTerm()
+                && id != raft().selfId()
                 && id > committedMembership().membership().highestReplicaId()
                 && membership().learners().containsKey(id)
                 && !membership().outgoing().contains(id);
@@ -102,7 +105,7 @@ public final class RaftNode {
 
     /** Whether {@link #update} would return any work. */
     public boolean hasUpdate() {
-        return raft.hasWork() || (!taken && isFilled());
+        return raft().hasWork() || (!taken && isFilled());
     }
 
     /**
@@ -110,9 +113,9 @@ public final class RaftNode {
      */
     public Update update() {
         clearTaken();
-        raft.flush();
+        raft().flush();
         taken = true;
-        return raft.update();
+        return raft().update();
     }
 
     /**
@@ -120,30 +123,30 @@ public final class RaftNode {
      * too early, but never too late.
      */
     public long nextDeadlineNs() {
-        return raft.deadlineNs();
+        return raft().deadlineNs();
     }
 
     public ReplicaKey key() {
-        return raft.config().key();
+        return state.config().key();
     }
 
     public RoleKind role() {
-        return raft.role().kind();
+        return state.role().kind();
     }
 
     /** The latest term seen; may not be durable yet. */
     public long term() {
-        return raft.term();
+        return state.term();
     }
 
     /** Known leader's replica id; 0 for none. */
     public long leaderId() {
-        return raft.leaderId();
+        return state.leaderId();
     }
 
     /** The newest membership in the log, committed or not. */
     public Membership membership() {
-        return raft.membership();
+        return state.membership();
     }
 
     /** Whether {@code membership} matches {@code target}, or will once its pending change completes. */
@@ -153,12 +156,12 @@ public final class RaftNode {
 
     /** The newest membership that is known to be committed. */
     public MembershipEntry committedMembership() {
-        return raft.log().memberships().committed(commitIndex());
+        return raft().log().memberships().committed(commitIndex());
     }
 
     /** Whether no membership change is in progress, and the newest membership is known to be committed. */
     public boolean isMembershipSettled() {
-        return !raft.membership().isChanging() && membershipIndex() <= commitIndex();
+        return !raft().membership().isChanging() && membershipIndex() <= commitIndex();
     }
 
     /**
@@ -166,7 +169,7 @@ public final class RaftNode {
      * entries.
      */
     public Membership finishedMembership() {
-        return Reconfiguration.outcome(raft.membership());
+        return Reconfiguration.outcome(raft().membership());
     }
 
     /**
@@ -179,7 +182,7 @@ public final class RaftNode {
 
     /** The index of the current membership's entry, which is also the id of the membership change. */
     public long membershipIndex() {
-        return raft.log().memberships().currentIndex();
+        return raft().log().memberships().currentIndex();
     }
 
     /**
@@ -187,72 +190,72 @@ public final class RaftNode {
      * snapshot can be taken at that index.
      */
     public @Nullable MembershipEntry membershipAt(long index) {
-        return raft.log().memberships().at(index);
+        return raft().log().memberships().at(index);
     }
 
     /** The retained memberships, ascending by index. The first has the application version of the start of the log. */
     public List<MembershipEntry> memberships() {
-        return raft.log().memberships().entries();
+        return raft().log().memberships().entries();
     }
 
     /** The term at {@code index}; -1 if that is outside the log. */
     public long termAt(long index) {
-        return raft.log().termAt(index);
+        return raft().log().termAt(index);
     }
 
     /** The index of the log's first entry; {@code lastIndex() + 1} if the log is empty. */
     public long firstIndex() {
-        return raft.log().firstIndex();
+        return raft().log().firstIndex();
     }
 
     /** Index of the last entry of the log; may not be durable yet. */
     public long lastIndex() {
-        return raft.log().lastIndex();
+        return raft().log().lastIndex();
     }
 
     /** The last index that is durable on this replica. */
     public long durableIndex() {
-        return raft.log().durableIndex();
+        return raft().log().durableIndex();
     }
 
     /** Highest index known to be committed; may not be durable here yet. */
     public long commitIndex() {
-        return raft.log().commit();
+        return raft().log().commit();
     }
 
     /** The highest index that may be applied: it is both committed and durable on this replica. */
     public long applyTo() {
-        return raft.log().applyTo();
+        return raft().log().applyTo();
     }
 
     /** Whether a snapshot that ends at entry {@code (index, term)} is needed. If not, it must not replace the log. */
     public boolean lacks(long index, long term) {
-        return raft.log().needsSnapshotAt(index, term);
+        return raft().log().needsSnapshotAt(index, term);
     }
 
     /**
      * Whether a {@link LocalInput.Propose} would be accepted now: this replica leads, and no transfer is in progress.
      */
     public boolean canPropose() {
-        return raft.role() instanceof Leader leader && leader.canPropose();
+        return raft().role() instanceof Leader leader && leader.canPropose();
     }
 
     public Suspension suspension() {
-        return new Suspension(raft);
+        return new Suspension(raft());
     }
 
     public Support support() {
-        return new Support(raft);
+        return new Support(raft());
     }
 
     /** The heartbeats that this replica has to send. */
     public Support.Heartbeats heartbeats() {
-        return raft.role() instanceof Leader leader ? leader.heartbeats() : Support.Heartbeats.NONE;
+        return raft().role() instanceof Leader leader ? leader.heartbeats() : Support.Heartbeats.NONE;
     }
 
     /** The earliest {@link Support#unansweredSinceNs} of all members. */
     public long unansweredSinceNs() {
-        return raft.role() instanceof Leader leader
+        return raft().role() instanceof Leader leader
                 ? Supporters.unansweredSinceNs(leader.replication(), lastIndex())
                 : Long.MAX_VALUE;
     }
@@ -261,22 +264,22 @@ public final class RaftNode {
     public void shrink() {
         clearTaken();
         if (!hasUpdate()) {
-            raft.dropOutbox();
+            raft().dropOutbox();
         }
-        raft.role().shrink();
+        raft().role().shrink();
         evictEntries();
-        raft.log().memory().shrink();
+        raft().log().memory().shrink();
     }
 
     /** The size of the entries in memory, without a leader's unapplied entries, which count as proposals. */
     public long heldBytes() {
-        InMemoryLog memory = raft.log().memory();
+        InMemoryLog memory = raft().log().memory();
         return role() == RoleKind.LEADER ? memory.bytes() - memory.neededBytes() : memory.bytes();
     }
 
     /** The lowest index in memory; {@code lastIndex() + 1} if there is none. */
     public long firstIndexInMemory() {
-        return raft.log().memory().firstIndex();
+        return raft().log().memory().firstIndex();
     }
 
     /**
@@ -294,7 +297,7 @@ public final class RaftNode {
     }
 
     private void evictUpTo(long index) {
-        raft.log().memory().trim(raft.log().applied(), Long.MAX_VALUE, 0, index, 0);
+        raft().log().memory().trim(raft().log().applied(), Long.MAX_VALUE, 0, index, 0);
     }
 
     /**
@@ -302,7 +305,7 @@ public final class RaftNode {
      */
     public boolean isStreamingTo(long member) {
         Progress progress =
-                raft.role() instanceof Leader leader ? leader.replication().progress(member) : null;
+                raft().role() instanceof Leader leader ? leader.replication().progress(member) : null;
         return progress != null
                 && (progress.state() == Progress.State.REPLICATE || progress.state() == Progress.State.READING);
     }
@@ -313,38 +316,38 @@ public final class RaftNode {
      */
     public boolean isUpToDate(long member) {
         Progress progress =
-                raft.role() instanceof Leader leader ? leader.replication().progress(member) : null;
+                raft().role() instanceof Leader leader ? leader.replication().progress(member) : null;
         return progress != null && progress.isUpToDate(lastIndex());
     }
 
     /** Whether the group uses leases, so that {@link #observeClock} must precede each input. */
     public boolean usesLeases() {
-        return raft.replicas().membership().features().leaseMs() > 0;
+        return state.replicas().membership().features().leaseMs() > 0;
     }
 
     /** Sets the real monotonic time for the next input. Read the clock after receiving that input. */
     public void observeClock(long realNs) {
-        raft.leaseClock().observe(realNs);
+        raft().leaseClock().observe(realNs);
     }
 
     /** Whether this leader may serve a read at its commit index without a quorum. Starts a renewal if one is due. */
     public boolean useLease(long realNs) {
         observeClock(realNs);
-        return raft.role() instanceof Leader leader && leader.useLease();
+        return raft().role() instanceof Leader leader && leader.useLease();
     }
 
     /** Whether the entry that destroys the group is committed. */
     public boolean isDestroyed() {
-        return raft.replicas().membership().features().destroyed() && membershipIndex() <= commitIndex();
+        return raft().replicas().membership().features().destroyed() && membershipIndex() <= commitIndex();
     }
 
     public Serving serving() {
-        return new Serving(raft);
+        return new Serving(raft());
     }
 
     /** Whether the latest transfer has told its target to campaign. The target may then win even after a timeout. */
     public boolean hasSentTimeoutNow() {
-        return raft.timeoutNowTerm != 0;
+        return raft().timeoutNowTerm != 0;
     }
 
     /**
@@ -352,7 +355,7 @@ public final class RaftNode {
      * leader's commit.
      */
     public boolean hasCommittedInTerm() {
-        return raft.leaderId() != 0 && raft.log().termAt(raft.log().commit()) == raft.term();
+        return raft().leaderId() != 0 && raft().log().termAt(raft().log().commit()) == raft().term();
     }
 
     /**
@@ -360,30 +363,31 @@ public final class RaftNode {
      * high.
      */
     public int uncommittedBlocks() {
-        return raft.role() instanceof Leader
-                ? raft.log().memory().blocksAbove(raft.log().commit())
+        return raft().role() instanceof Leader
+                ? raft().log().memory().blocksAbove(raft().log().commit())
                 : 0;
     }
 
     /** Whether this leader has sent its whole log to a quorum, and less than one window of it is uncommitted. */
     public boolean hasPipelineCapacity() {
-        return raft.role() instanceof Leader leader
+        return raft().role() instanceof Leader leader
                 && leader.replication().quorumSentIndex() == lastIndex()
-                && raft.log().memory().bytesAbove(commitIndex()) < raft.config().maxInflightBytes();
+                && raft().log().memory().bytesAbove(commitIndex())
+                        < raft().config().maxInflightBytes();
     }
 
     /**
      * The size at which a new block should end. A block is sent whole, and heartbeats wait behind it on a thin link.
      */
     public int blockBytes() {
-        return raft.role() instanceof Leader leader
+        return raft().role() instanceof Leader leader
                 ? Math.min(Limits.MAX_BLOCK_BYTES, leader.replication().quorumMessageBytes())
                 : Limits.MAX_BLOCK_BYTES;
     }
 
     /** Whether a member lacks the leader's commit index, and no message in flight carries it. */
     public boolean commitLagging() {
-        return raft.role() instanceof Leader leader && leader.replication().isCommitLagging(Long.MAX_VALUE);
+        return raft().role() instanceof Leader leader && leader.replication().isCommitLagging(Long.MAX_VALUE);
     }
 
     /**
@@ -391,17 +395,17 @@ public final class RaftNode {
      * more voters.
      */
     public boolean wantsCommitDue() {
-        return commitLagging() || (raft.role() instanceof Leader leader && leader.canAskOthers());
+        return commitLagging() || (raft().role() instanceof Leader leader && leader.canAskOthers());
     }
 
     /** Whether a read on another replica may be waiting for {@link LocalInput.CommitDue}. */
     public boolean isCommitAwaited() {
-        return raft.role() instanceof Leader leader && leader.isCommitAwaited();
+        return raft().role() instanceof Leader leader && leader.isCommitAwaited();
     }
 
     /** Whether this replica leads an idle group, and so may send heartbeats less often. */
     public boolean isQuiet() {
-        return raft.role() instanceof Leader leader && leader.isQuiet();
+        return raft().role() instanceof Leader leader && leader.isQuiet();
     }
 
     /**
@@ -411,7 +415,7 @@ public final class RaftNode {
      * @return false if part of the range is not in memory; nothing is added then
      */
     public boolean collect(long low, long high, List<EntryBlock> into) {
-        return raft.log().memory().collect(low, high, into);
+        return raft().log().memory().collect(low, high, into);
     }
 
     /**
@@ -419,40 +423,40 @@ public final class RaftNode {
      * LocalInput.MatchDue}.
      */
     public long matchedByAll() {
-        return raft.matchedByAll();
+        return raft().matchedByAll();
     }
 
     /** Whether a leadership transfer is in progress. */
     public boolean isTransferring() {
-        return raft.transferTarget() != 0;
+        return raft().transferTarget() != 0;
     }
 
     /** Whether a message may reveal the current term. */
     public boolean isTermDurable() {
-        return raft.isVoteDurable();
+        return raft().isVoteDurable();
     }
 
     /** The state from which a new {@code RaftNode} can continue, once all of this node's writes are durable. */
     public InitialState restart() {
-        return raft.stateForRestart();
+        return raft().stateForRestart();
     }
 
     /** Describes why the replica makes no progress, such as which members do not respond; otherwise "ok". */
     public String status(long nowNs) {
-        return Status.of(raft, nowNs);
+        return Status.of(raft(), nowNs);
     }
 
     /** On a leader, each member's match index by replica id. Empty on other replicas. */
     public SortedMap<Long, Long> matched() {
         SortedMap<Long, Long> matched = new TreeMap<>();
-        if (raft.role() instanceof Leader leader) {
-            IndexedMembership replicas = raft.replicas();
+        if (raft().role() instanceof Leader leader) {
+            IndexedMembership replicas = raft().replicas();
             for (int i = 0; i < replicas.size(); i++) {
                 Progress progress = leader.replication().progress(replicas.idAt(i));
                 if (progress != null) {
                     matched.put(progress.id(), progress.match());
                 } else if (i == replicas.self()) {
-                    matched.put(replicas.idAt(i), raft.log().durableIndex());
+                    matched.put(replicas.idAt(i), raft().log().durableIndex());
                 }
             }
         }
@@ -461,20 +465,51 @@ public final class RaftNode {
 
     /** Reports the messages, log bytes and reads that are pending here. These gauges drain when the work completes. */
     public void reportGauges(GaugeSink gauges) {
-        gauges.add("promises_held", raft.outbox().heldCount());
-        gauges.add("log_bytes", raft.log().memory().neededBytes());
-        raft.role().reportGauges(gauges);
+        gauges.add("promises_held", raft().outbox().heldCount());
+        gauges.add("log_bytes", raft().log().memory().neededBytes());
+        raft().role().reportGauges(gauges);
+    }
+
+    /**
+     * Lets {@code inputs} take this replica's next inputs, if the replica is steady and has no update. That lasts until
+     * the next call of a method of this node, other than {@link #key}, {@link #term}, {@link #role}, {@link #leaderId},
+     * {@link #membership} and {@link #usesLeases}.
+     */
+    public boolean trySteady(DeferredInputs inputs) {
+        if (hasUpdate() || !inputs.tryBegin(raft())) {
+            return false;
+        }
+        deferred = inputs;
+        return true;
+    }
+
+    /** Gives the protocol the deferred inputs of a steady replica, which is then no longer steady. */
+    public void replay() {
+        DeferredInputs inputs = deferred;
+        if (inputs != null) {
+            deferred = null;
+            clearTaken();
+            inputs.replay(state);
+        }
+    }
+
+    /** The only access to the state that deferred inputs can change, so that no caller sees it without them. */
+    private Raft raft() {
+        if (deferred != null) {
+            replay();
+        }
+        return state;
     }
 
     private void clearTaken() {
         if (taken) {
-            raft.update().clear();
+            raft().update().clear();
             taken = false;
         }
     }
 
     private boolean isFilled() {
-        Update update = raft.update();
+        Update update = raft().update();
         return !update.messages.isEmpty()
                 || !update.reads.isEmpty()
                 || !update.readsDropped.isEmpty()

@@ -26,6 +26,9 @@ final class ApplyFeed {
 
     private static final int READ_BYTES = 1 << 20;
 
+    /** A finished task holds its blocks until the replica takes it back. */
+    private static final int MAX_DEFERRED_TASK_BYTES = 16 << 10;
+
     private final Replica replica;
     private final RaftNode raft;
     private final ReplicaMachine machine;
@@ -167,6 +170,11 @@ final class ApplyFeed {
     /** False if {@link #submitNextTask} is sure to find no work. */
     boolean mayHaveTask(long wanted) {
         return wanted > applied || syncWanted || leaderEvents != null || preparations != null || !lookups.isEmpty();
+    }
+
+    /** Whether only further entries can wait for the end of the running task, and that task holds little memory. */
+    boolean mayDeferTaskEnd() {
+        return busy && !paused && !mayHaveTask(0) && taskBytes <= MAX_DEFERRED_TASK_BYTES;
     }
 
     /** Submits the next task, unless one is in flight or there is no work. Returns whether it did. */

@@ -63,6 +63,17 @@ final class ApplyLag {
         return Math.max(lastRoundNs, roundAgeNs(nowNs));
     }
 
+    /** When the age of the current round reaches the limit. */
+    long limitReachedNs(long nowNs) {
+        return nowNs + limitNs - roundAgeNs(nowNs);
+    }
+
+    /** Ends a round whose entries were applied within the limit. */
+    void endRound() {
+        roundIndex = 0;
+        lastRoundNs = 0;
+    }
+
     boolean isWithinLimit(long lagNs) {
         return lagNs <= limitNs;
     }

@@ -89,6 +89,27 @@ public final class ApplyTask implements ReplicaMachine.Results {
         return syncOnly;
     }
 
+    /** Whether the task has applied entries, and has done nothing else. */
+    boolean hasOnlyApplied() {
+        return failure == null
+                && low < high
+                && !syncOnly
+                && leaderEvent == null
+                && run == null
+                && preparing == null
+                && lookups.isEmpty();
+    }
+
+    /** Releases the memory of the proposals that the task has completed, before the replica takes the task back. */
+    void releasePermits() {
+        for (int i = 0; i < batches.size(); i++) {
+            if (batches.get(i).lastIndex() < high) {
+                replica.handle().release(batches.get(i).takePayloadBytes());
+                replica.handle().limit().onProgress();
+            }
+        }
+    }
+
     /** Whether this task may block, usually on a disk, and so must run on an apply thread. */
     public boolean mayBlock() {
         return syncOnly

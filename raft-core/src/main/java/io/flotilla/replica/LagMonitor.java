@@ -86,6 +86,21 @@ final class LagMonitor {
         }
     }
 
+    /** Called when the protocol has adopted deferred entries, whose commit index was within the log. */
+    void onDeferredEntries() {
+        onLeaderCommit(raft.term(), raft.commitIndex());
+    }
+
+    /** When the entries that are being applied will have waited too long. */
+    long lagsFromNs() {
+        return lag.limitReachedNs(services.nowNs());
+    }
+
+    /** Called after the end of a deferred task. The time since then is no lag of the state machine. */
+    void onDeferredTaskEnd() {
+        lag.endRound();
+    }
+
     private void onLeaderCommit(long term, long commitIndex) {
         if (term >= raft.term()) {
             lag.onLeaderCommit(Math.max(commitIndex, raft.commitIndex()), raft.lastIndex(), services.nowNs());

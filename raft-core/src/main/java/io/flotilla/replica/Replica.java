@@ -55,6 +55,9 @@ public final class Replica extends Scheduled {
     /** Null until the replica first hands over its leadership. */
     private @Nullable HandOver handOver;
 
+    /** Null until the replica is first steady, and while it sleeps. */
+    private @Nullable SteadyState steady;
+
     private final SleepState sleep = new SleepState();
     private RoleKind lastRole = RoleKind.FOLLOWER;
     private @Nullable String failure;
@@ -208,7 +211,7 @@ public final class Replica extends Scheduled {
         if (message.to() != replicaId) {
             return false;
         }
-        if (raft.leaderId() == 0) {
+        if (steadyState() == null && raft.leaderId() == 0) {
             // Rebind the id, so that a faulty host cannot lock out a leader or a candidate by using its id first.
             hosts = hosts.withNonMemberMoved(message.from(), fromHost);
         }
@@ -439,6 +442,56 @@ public final class Replica extends Scheduled {
         assert !raft.hasUpdate() : key + " has an update, but is not scheduled for processing";
         iterationNs = nowNs;
         return true;
+    }
+
+    // ---- deferred inputs --------------------------------------------------------------------------------------------
+
+    /** Lets the replica defer inputs until its next use, unless a caller, a subscriber or other work waits for them. */
+    public void trySteady() {
+        if (!hasNoWork()
+                || isInstalling()
+                || (requests != null && lastRole != RoleKind.LEADER && !requests.isEmpty())
+                || handle.hasSubscriptions()
+                || isStateDiskFull()
+                || awaitsSpace()
+                || lag.check()) {
+            return;
+        }
+        if (steady == null) {
+            steady = new SteadyState(this, services);
+        }
+        steady.setDeferrableTask(clock == null && feed.mayDeferTaskEnd() ? raft.applyTo() : 0, lag.lagsFromNs());
+        raft.trySteady(steady);
+    }
+
+    private boolean hasNoWork() {
+        return !touched && isActive() && !isMarked(REQUESTS | SNAPSHOTS);
+    }
+
+    /** Null unless the replica may defer an input now. */
+    public @Nullable SteadyState steadyState() {
+        return steady != null && hasNoWork() && steady.isSteady() ? steady : null;
+    }
+
+    public boolean mayHaveDeferredInputs() {
+        return steady != null && (steady.isSteady() || steady.hasTask());
+    }
+
+    /** Handles the deferred inputs, and schedules the replica for processing if there were any. */
+    public void replay() {
+        if (steady != null && mayHaveDeferredInputs()) {
+            raft.replay();
+            if (steady.finishTask()) {
+                lag.onDeferredTaskEnd();
+                services.touch(this);
+            }
+        }
+    }
+
+    void onDeferredEntries(long heardNs) {
+        lag.onDeferredEntries();
+        sleep.onLeaderHeard();
+        sleep.onAppend(heardNs);
     }
 
     private void assertWorkIsMarked() {
@@ -728,6 +781,7 @@ public final class Replica extends Scheduled {
             unmark(REQUESTS);
         }
         offers = null;
+        steady = null;
         feed.shrink();
         raft.shrink();
     }

@@ -93,6 +93,9 @@ public interface ReplicaServices extends PeerStatus, Responder, SnapshotServices
 
     Completions completions();
 
+    /** Schedules the replica for processing. */
+    void touch(Replica replica);
+
     /** Whether state machines run on the step worker's thread. */
     boolean appliesOnStepWorker();
 

@@ -46,6 +46,8 @@ public record Action(Kind kind, int replica, int argument) {
         START_DIVERGED(Actor.GROUP, Argument.PEER),
         /** Elects the replica, which holds a lease. */
         START_LEASED(Actor.GROUP, Argument.NONE),
+        /** Elects the replica. All rely on pulses, and the peer has received entries that it has yet to sync. */
+        START_SUPPORTED(Actor.GROUP, Argument.PEER),
 
         /** Delivers the oldest message of a link. */
         DELIVER(Actor.RECEIVER, Argument.PEER),
@@ -85,6 +87,9 @@ public record Action(Kind kind, int replica, int argument) {
         SUPPORT(Actor.REPLICA, Argument.NONE),
         /** Ends a follower's support: on the follower, on its leader as silent, or on its leader as lost. */
         LAPSE(Actor.REPLICA, Argument.CHOICE),
+
+        /** Replays the inputs that the replica has deferred. */
+        SWEEP(Actor.REPLICA, Argument.NONE),
 
         /** Starts a linearizable read. */
         READ(Actor.REPLICA, Argument.NONE),

@@ -9,6 +9,7 @@ import io.flotilla.model.Membership;
 import io.flotilla.model.Message;
 import io.flotilla.model.Update;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -22,6 +23,8 @@ final class MembershipChecks implements Checks {
     private final SafetyChecks logs;
     /** The hashes of the entries that a full replica has stored. */
     private final Set<Long> stored = new HashSet<>();
+
+    private final IdentityHashMap<Membership, Membership> equalInstances = new IdentityHashMap<>();
 
     MembershipChecks(SafetyChecks logs) {
         this.logs = logs;
@@ -103,11 +106,7 @@ final class MembershipChecks implements Checks {
         EntryChain log = logs.logOf(node);
         long index = log.membershipIndexAt(log.last());
         expect(
-                node.raft().membershipIndex() == index
-                        && (index == 0
-                                || node.raft()
-                                        .membership()
-                                        .equals(logs.quorums().membershipOf(node))),
+                node.raft().membershipIndex() == index && (index == 0 || hasMembershipOfItsLog(node)),
                 node,
                 "does not obey the last membership of its log",
                 index);
@@ -120,6 +119,13 @@ final class MembershipChecks implements Checks {
                     ScheduleGroup.describe(committed));
         }
         expect(!update.leftByRepair, node, "stops for a repair that has not happened", index);
+    }
+
+    @SuppressWarnings("ReferenceEquality") // saves comparing the same two objects at each update
+    private boolean hasMembershipOfItsLog(ProtocolNode node) {
+        Membership ofLog = logs.quorums().membershipOf(node);
+        Membership obeyed = node.raft().membership();
+        return equalInstances.put(obeyed, ofLog) == ofLog || obeyed.equals(ofLog);
     }
 
     private void expect(boolean holds, ProtocolNode node, String what, Object detail) {

@@ -12,11 +12,13 @@ import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.Message;
 import io.flotilla.model.Update;
+import io.flotilla.raft.DeferredInputs;
 import io.flotilla.raft.InitialState;
 import io.flotilla.raft.PeerView;
 import io.flotilla.raft.RaftConfig;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RaftObserver;
+import io.flotilla.raft.RoleKind;
 import io.flotilla.spi.RandomSource;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -54,6 +56,12 @@ public final class ProtocolNode {
     /** The clock of leases. Unlike protocol time, it advances only together with the other replicas' clocks. */
     private long realNs;
 
+    private DeferredInputs deferred;
+    private boolean hasDeferred;
+    private boolean isCommitDueScheduled;
+    /** The commit index at the last update. */
+    private long commit;
+
     private long lastReadId = 1L << 40;
     private long appliedIndex;
     private long applyTo;
@@ -81,6 +89,7 @@ public final class ProtocolNode {
         this.checks = checks;
         this.observer = observer;
         appliedIndex = disk.terms().firstIndex() - 1;
+        deferred = new DeferredInputs(config.key(), config.groupUid());
         raft = newRaft();
         settle();
     }
@@ -88,9 +97,71 @@ public final class ProtocolNode {
     /** Takes a message. */
     public void step(Message message) {
         checks.onInput(this, message);
+        if (tryDefer(message)) {
+            return;
+        }
+        replayOnALeader();
         raft.step(message, nowNs);
         settle();
         checks.onTaken(this, message);
+    }
+
+    /** Lets a steady replica defer its next inputs, as the engine does among many awake replicas. */
+    void trySteady() {
+        if (!isSteady()) {
+            hasDeferred = false;
+            isCommitDueScheduled = raft.wantsCommitDue();
+            raft.trySteady(deferred);
+        }
+    }
+
+    boolean isSteady() {
+        return deferred.isSteady();
+    }
+
+    boolean hasDeferred() {
+        return hasDeferred && isSteady();
+    }
+
+    private boolean tryDefer(Message message) {
+        LogWrite write = message instanceof Message.Replicate append ? deferred.tryDefer(append, nowNs) : null;
+        if (write != null) {
+            checks.onWrite(this, write);
+            writes.addLast(write);
+        }
+        boolean isDeferred = write != null
+                || (message instanceof Message.ReplicateAck ack && deferred.tryDefer(ack, isCommitDueScheduled, nowNs));
+        hasDeferred |= isDeferred;
+        return isDeferred;
+    }
+
+    private boolean tryDeferDurable(long writeId) {
+        if (!deferred.tryDeferDurable(writeId)) {
+            return false;
+        }
+        hasDeferred = true;
+        Message ack = deferred.takeAcknowledgement();
+        if (ack != null) {
+            checks.onSend(this, ack);
+            sent.add(ack);
+        }
+        return true;
+    }
+
+    /** Nobody may wait for a leader's deferred inputs: their replay alone must commit, apply and send nothing. */
+    private void replayOnALeader() {
+        if (hasDeferred() && raft.role() == RoleKind.LEADER) {
+            String before = commit + "/" + applyTo + "/" + sent.size();
+            boolean wasGathering = gathering;
+            gather(false);
+            gathering = wasGathering;
+            String after = commit + "/" + applyTo + "/" + sent.size();
+            Checks.expect(
+                    before.equals(after),
+                    this,
+                    "deferred an input that changes commit/apply/messages",
+                    before + " to " + after);
+        }
     }
 
     /** Takes a message that means nothing to it. Fails if anything at all came of it. */
@@ -109,6 +180,10 @@ public final class ProtocolNode {
     /** Takes a local input. */
     public void step(LocalInput input) {
         checks.onInput(this, input);
+        if (input instanceof LocalInput.Durable durable && tryDeferDurable(durable.writeId())) {
+            return;
+        }
+        replayOnALeader();
         raft.step(input, nowNs);
         settle();
         checks.onTaken(this, input);
@@ -137,6 +212,7 @@ public final class ProtocolNode {
 
     /** Calls the protocol other than by an input. */
     void use(Consumer<RaftNode> call) {
+        replayOnALeader();
         call.accept(raft);
         settle();
     }
@@ -288,6 +364,7 @@ public final class ProtocolNode {
     private RaftNode newRaft(InitialState start) {
         applyTo = appliedIndex;
         lastReadId -= 1 << 20;
+        deferred = new DeferredInputs(config.key(), config.groupUid());
         RaftNode started = new RaftNode(config, start, random, observer, nowNs);
         started.setPeers(peers);
         return started;
@@ -339,6 +416,7 @@ public final class ProtocolNode {
             }
             checks.onUpdate(this, update);
             applyTo = update.applyTo;
+            commit = raft.commitIndex();
         }
     }
 

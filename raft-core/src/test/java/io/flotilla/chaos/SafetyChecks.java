@@ -179,6 +179,12 @@ public final class SafetyChecks implements Checks {
                 node,
                 "acknowledges what is not durable",
                 ack);
+        expect(
+                LEADER_COMPLETENESS,
+                ack.term() == node.raft().term(),
+                node,
+                "acknowledges entries that the leader of a later term may have replaced",
+                ack);
         view.acknowledged = Math.max(ack.term() == view.acknowledgedTerm ? view.acknowledged : 0, ack.matchIndex());
         view.acknowledgedTerm = ack.term();
         NodeView leader = views.get(ack.to());
@@ -254,7 +260,9 @@ public final class SafetyChecks implements Checks {
         for (EntryBlock block : write.blocks()) {
             append(node, view.disk, block);
         }
-        claimsOnlyWhatIsDurable(node, view);
+        if (!node.isSteady()) { // the question would replay its inputs, and the next update checks the same
+            claimsOnlyWhatIsDurable(node, view);
+        }
         keepsWhatIsCommitted(node, write);
     }
 

@@ -23,7 +23,9 @@ public record Schedule(String roles, Set<Setting> settings, List<Action> actions
         /** An AppendEntries message carries many blocks. Otherwise it has one, so a follower can have any prefix. */
         LARGE_MESSAGES,
         /** Applied entries leave the memory at once, so a leader reads them from its store. */
-        NO_CACHE;
+        NO_CACHE,
+        /** A replica defers inputs whenever it is steady. */
+        DEFERRAL;
 
         String word() {
             return name().toLowerCase(Locale.ROOT).replace('_', '-');

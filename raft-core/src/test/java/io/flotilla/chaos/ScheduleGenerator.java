@@ -41,7 +41,7 @@ final class ScheduleGenerator {
         this.random = random;
         Set<Setting> settings = EnumSet.noneOf(Setting.class);
         for (Setting setting : Setting.values()) {
-            if (random.nextBoolean()) {
+            if (setting == Setting.DEFERRAL ? random.nextInt(8) != 0 : random.nextBoolean()) {
                 settings.add(setting);
             }
         }
@@ -61,7 +61,13 @@ final class ScheduleGenerator {
     private int weightOf(Kind kind, int calm, boolean stressesReads) {
         boolean leased = start == Kind.START_LEASED;
         return switch (kind) {
-            case START_ELECTED, START_JOINING, START_JOINT, START_COMPACTED, START_DIVERGED, START_LEASED -> 0;
+            case START_ELECTED,
+                    START_JOINING,
+                    START_JOINT,
+                    START_COMPACTED,
+                    START_DIVERGED,
+                    START_LEASED,
+                    START_SUPPORTED -> 0;
             case DELIVER -> 400 * calm;
             case DELIVER_ALL -> sometimes(60) * calm;
             case SYNC -> 100 * calm;
@@ -76,7 +82,8 @@ final class ScheduleGenerator {
             case READ -> stressesReads ? 3 + sometimes(3) : sometimes(1);
             case LEASE_READ -> leased ? 6 : stressesReads ? sometimes(2) : 0;
             case SET_LEASE -> leased || stressesReads ? sometimes(1) : 0;
-            case CHANGE, COMPACT, OFFER, LEADER_LOST, SUPPORT -> sometimes(2);
+            case SUPPORT -> sometimes(6);
+            case CHANGE, COMPACT, OFFER, LEADER_LOST, SWEEP -> sometimes(2);
             case CRASH, CAMPAIGN, TRANSFER, ADD, REMOVE, LAPSE, SEND_COMMIT -> sometimes(1);
             case RESTART,
                     ELECTION_DUE,
@@ -120,7 +127,7 @@ final class ScheduleGenerator {
         return empty.with(actions);
     }
 
-    /** In a third of the periods, the leader is cut off, and the other replicas notice that at once. */
+    /** In a third of the periods, the leader is cut off, and most other replicas notice that at once. */
     private void beginPeriod() {
         partition = random.nextBoolean() ? 0 : drawFew() | (1 << drawReplica());
         stalledDisks = random.nextBoolean() ? 0 : drawFew();
@@ -128,7 +135,9 @@ final class ScheduleGenerator {
         if (leader != null && random.nextInt(3) == 0) {
             partition = drawFew() | (1 << leader.id());
             for (int id = 1; id <= MAX_REPLICAS; id++) {
-                planned.add(new Action(Kind.LEADER_LOST, id, 0));
+                if (random.nextInt(4) != 0) {
+                    planned.add(new Action(Kind.LEADER_LOST, id, 0));
+                }
             }
             planned.add(new Action(Kind.CAMPAIGN, drawReplica(), 0));
             planned.add(new Action(Kind.CAMPAIGN, drawReplica(), 0));
@@ -144,7 +153,7 @@ final class ScheduleGenerator {
                 int size = empty.roles().length();
                 yield new Action(start, leader, 1 + (leader + random.nextInt(size - 1)) % size);
             }
-            case START_DIVERGED -> new Action(start, leader, otherVoter);
+            case START_DIVERGED, START_SUPPORTED -> new Action(start, leader, otherVoter);
             default -> new Action(start, leader, drawArgument(start));
         };
     }

@@ -30,12 +30,19 @@ public final class ScheduleRun {
 
     private static final KnownStores STORES = ProtocolCluster.stores(1, 2, 3, 4, 5);
 
+    /** What a replica can do. Asking its protocol would replay its deferred inputs, which change none of these. */
+    private record Abilities(boolean timeOut, boolean propose, boolean save, boolean install) {}
+
     private final SafetyChecks checks;
     private final Checks all;
     private final ScheduleGroup group;
     private final ScheduleSnapshots snapshots;
 
     private final Set<Situation> reached = EnumSet.noneOf(Situation.class);
+
+    private final boolean defers;
+    /** By replica id; null from a replica's action until {@link #settle}. */
+    private final @Nullable Abilities[] abilities = new Abilities[Schedule.MAX_REPLICAS + 1];
 
     private long lastCommand;
 
@@ -61,6 +68,8 @@ public final class ScheduleRun {
                         observer);
         group = new ScheduleGroup(schedule, all);
         snapshots = new ScheduleSnapshots(all);
+        defers = schedule.has(Schedule.Setting.DEFERRAL);
+        settle();
     }
 
     public SafetyChecks checks() {
@@ -77,6 +86,31 @@ public final class ScheduleRun {
 
     /** @throws AssertionError if the action breaks a rule of a guarantee */
     public void perform(Action action) {
+        act(action);
+        settle();
+    }
+
+    /** Lets the steady replicas defer their next inputs. Until then, any state of a replica can be read. */
+    void settle() {
+        // An invitation starts a replica with a higher id, which this loop has yet to reach.
+        for (int id = 1; id <= Schedule.MAX_REPLICAS; id++) {
+            ProtocolNode node = group.running(id);
+            if (node != null && abilities[(int) node.id()] == null) {
+                node.use(raft -> {}); // a check or an action may have replayed its inputs
+                finish(node);
+                abilities[(int) node.id()] = new Abilities(
+                        node.raft().nextDeadlineNs() != Long.MAX_VALUE,
+                        node.raft().canPropose(),
+                        snapshots.canSave(node),
+                        snapshots.canInstall(node));
+                if (defers && !snapshots.canInstall(node)) {
+                    node.trySteady();
+                }
+            }
+        }
+    }
+
+    void act(Action action) {
         ProtocolNode node = actorOf(action);
         if (node == null) {
             return;
@@ -99,6 +133,9 @@ public final class ScheduleRun {
             snapshots.offer(node, member);
         }
         group.collect(node);
+        if (!node.isSteady()) {
+            abilities[(int) node.id()] = null;
+        }
     }
 
     /** The replica that takes the action, or that its message is for; null if the action is skipped. */
@@ -114,17 +151,19 @@ public final class ScheduleRun {
 
     private boolean hasEffect(Action action, ProtocolNode node) {
         RaftNode raft = node.raft();
+        Abilities can = requireNonNull(abilities[(int) node.id()]);
         return switch (action.kind()) {
             case SYNC, SYNC_ALL -> !node.writes().isEmpty();
-            case TIMEOUT -> raft.nextDeadlineNs() != Long.MAX_VALUE;
+            case TIMEOUT -> can.timeOut;
+            case SWEEP -> node.hasDeferred();
             case CAMPAIGN, ELECTION_DUE -> raft.role() != RoleKind.LEADER;
             case LEADER_LOST, SUPPORT, LAPSE -> raft.role() != RoleKind.LEADER && raft.leaderId() != 0;
             case READ -> node.config().mayCampaign(); // a witness serves no reads
-            case COMPACT -> snapshots.canSave(node);
-            case INSTALL -> snapshots.canInstall(node);
-            case PROPOSE -> raft.canPropose();
+            case COMPACT -> can.save;
+            case INSTALL -> can.install;
+            case PROPOSE -> can.propose;
             case OVERDUE, CREDIT, TRANSFER -> isOtherMember(node, action.argument());
-            case OFFER -> isOtherMember(node, action.argument()) && snapshots.canOffer(node);
+            case OFFER -> isOtherMember(node, action.argument()) && (can.save || snapshots.indexOf(node) > 0);
             case CHANGE, ADD, REMOVE -> ScheduleGroup.targetOf(action, raft.membership()) != null;
             default -> true;
         };
@@ -190,6 +229,7 @@ public final class ScheduleRun {
                     setLiveness(node, action.argument() == 1 ? Support.Liveness.SILENT : Support.Liveness.LOST);
                 }
             }
+            case SWEEP -> node.use(RaftNode::replay);
             case READ -> read(node);
             case COMPACT -> {
                 long saved = snapshots.save(node);
@@ -250,6 +290,7 @@ public final class ScheduleRun {
     }
 
     private void propose(ProtocolNode leader, int commands) {
+        leader.use(RaftNode::replay);
         EntryBlockBuilder builder = new EntryBlockBuilder();
         for (int i = 0; i < commands; i++) {
             builder.add(EntryKind.COMMAND, ("command " + ++lastCommand).getBytes(UTF_8));

@@ -48,10 +48,6 @@ final class ScheduleSnapshots {
         return index;
     }
 
-    boolean canOffer(ProtocolNode leader) {
-        return newest.containsKey(leader.id()) || canSave(leader);
-    }
-
     /** Offers the leader's snapshot. A leader without one saves it first. */
     void offer(ProtocolNode leader, long member) {
         if (!newest.containsKey(leader.id())) {

@@ -22,12 +22,13 @@ final class ScheduleTrace {
                     lines.size() + 1,
                     node == null ? action + " is skipped" : describe(action, node, run));
             try {
-                run.perform(action);
+                run.act(action);
             } catch (RuntimeException | AssertionError failure) {
                 lines.add(step + " FAILS");
                 break;
             }
             lines.add(node == null ? step.stripTrailing() : step + " " + stateOf(node));
+            run.settle();
         }
         return lines;
     }
@@ -43,6 +44,8 @@ final class ScheduleTrace {
                     case START_COMPACTED -> "is elected, and compacts entries that " + peer + " lacks";
                     case START_DIVERGED -> "stores entries alone, while " + peer + " replaces it as leader";
                     case START_LEASED -> "is elected, and gets a lease of " + ScheduleRun.LEASES_MS[0] + " ms";
+                    case START_SUPPORTED -> "is elected, relies on pulses, and has sent " + peer + " entries";
+                    case SWEEP -> "replays its deferred inputs";
                     case DELIVER -> "receives " + describe(run.linkOf(action).getFirst());
                     case DELIVER_NEWEST ->
                         "receives early " + describe(run.linkOf(action).getLast());
@@ -112,6 +115,10 @@ final class ScheduleTrace {
 
     private static String stateOf(ProtocolNode node) {
         RaftNode raft = node.raft();
+        if (node.isSteady()) { // reading an index would replay the inputs
+            return node.id() + ": " + raft.role().name().toLowerCase(Locale.ROOT) + ", term " + raft.term()
+                    + ", steady";
+        }
         return node.id() + ": " + raft.role().name().toLowerCase(Locale.ROOT) + ", term " + raft.term() + ", last "
                 + raft.lastIndex() + ", durable " + raft.durableIndex() + ", commit " + raft.commitIndex()
                 + (raft.membershipIndex() == 0 ? "" : "; " + ScheduleGroup.describe(raft.membership()));

@@ -15,18 +15,39 @@ import org.jspecify.annotations.Nullable;
  * Offers jqwik the simpler forms of a failing schedule. jqwik's own lists shrink only at their ends, which leaves the
  * needless actions in the middle.
  */
-record ShrinkableSchedule(Schedule value) implements Shrinkable<Schedule> {
-    /** The number of pairs grows with the square of the length. */
-    private static final int MAX_ACTIONS_FOR_PAIRS = 120;
+record ShrinkableSchedule(Schedule value, Run next) implements Shrinkable<Schedule> {
+    /** The number of pairs would grow with the square of the length. */
+    private static final int MAX_PAIR_DISTANCE = 25;
 
+    /** The actions {@code [end - length, end)}. */
+    record Run(int length, int end) {
+        static Run first(int size) {
+            return new Run(size / 2, size);
+        }
+
+        /** Long runs go first, and the last ones among them, since nothing after the failure matters. */
+        Run following(int size) {
+            return end >= 2 * length ? new Run(length, end - length) : new Run(Math.min(length, size) / 2, size);
+        }
+    }
+
+    ShrinkableSchedule(Schedule value) {
+        this(value, Run.first(value.actions().size()));
+    }
+
+    /** jqwik takes the first form that still fails. Its search continues with the run at which this one has ended. */
     @Override
     public Stream<Shrinkable<Schedule>> shrink() {
         Stream<Schedule> shorter = Stream.<Supplier<Stream<List<Action>>>>of(
-                        this::withoutARun, this::withoutAReplica, this::withAPairMerged, this::withoutAPair)
+                        this::withoutAReplica, this::withAPairMerged, this::withoutAPair)
                 .flatMap(Supplier::get)
                 .map(value::with);
-        return Stream.concat(value.settings().stream().map(value::without), shorter)
-                .map(ShrinkableSchedule::new);
+        Stream<Schedule> plainer = value.settings().stream().map(value::without);
+        return Stream.concat(
+                Stream.concat(
+                        withoutARun(next),
+                        next.equals(Run.first(size())) ? Stream.of() : withoutARun(Run.first(size()))),
+                Stream.concat(plainer, shorter).map(ShrinkableSchedule::new));
     }
 
     @Override
@@ -34,12 +55,11 @@ record ShrinkableSchedule(Schedule value) implements Shrinkable<Schedule> {
         return ShrinkingDistance.of(size(), value.settings().size());
     }
 
-    /** Long runs go first, and the last ones among them, since nothing after the failure matters. */
-    private Stream<List<Action>> withoutARun() {
-        return IntStream.iterate(size() / 2, length -> length > 0, length -> length / 2)
-                .mapToObj(length -> IntStream.iterate(size() - length, from -> from >= 0, from -> from - length)
-                        .mapToObj(from -> without(value.actions(), from, length)))
-                .flatMap(Function.identity());
+    private Stream<Shrinkable<Schedule>> withoutARun(Run first) {
+        return Stream.iterate(first, run -> run.length > 0, run -> run.following(size()))
+                .map(run -> new ShrinkableSchedule(
+                        value.with(without(value.actions(), run.end - run.length, run.length)),
+                        run.following(size() - run.length)));
     }
 
     /** Omits all that one replica does and receives. */
@@ -95,8 +115,8 @@ record ShrinkableSchedule(Schedule value) implements Shrinkable<Schedule> {
 
     /** Some actions can only go together, such as a duplicate and its delivery. */
     private Stream<List<Action>> withoutAPair() {
-        return IntStream.range(0, size() <= MAX_ACTIONS_FOR_PAIRS ? size() : 0)
-                .mapToObj(second -> IntStream.range(0, second)
+        return IntStream.range(0, size())
+                .mapToObj(second -> IntStream.range(Math.max(0, second - MAX_PAIR_DISTANCE), second)
                         .mapToObj(first -> without(without(value.actions(), second, 1), first, 1)))
                 .flatMap(Function.identity());
     }

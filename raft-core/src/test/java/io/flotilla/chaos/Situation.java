@@ -1,5 +1,6 @@
 package io.flotilla.chaos;
 
+import io.flotilla.model.LogWrite;
 import io.flotilla.model.Membership;
 import io.flotilla.model.Message;
 import io.flotilla.model.Update;
@@ -13,7 +14,8 @@ public enum Situation {
     INSTALL,
     NEW_VOTERS,
     REMOVAL,
-    LEASE_READ;
+    LEASE_READ,
+    DEFERRED_APPEND;
 
     /** Returns an observer that adds each situation that it sees to {@code reached}. */
     static Checks recorder(Set<Situation> reached) {
@@ -21,6 +23,11 @@ public enum Situation {
             @Override
             public void onSend(ProtocolNode node, Message message) {
                 note(TRANSFER, message instanceof Message.RequestVote request && request.transfer());
+            }
+
+            @Override
+            public void onWrite(ProtocolNode node, LogWrite write) {
+                note(DEFERRED_APPEND, node.isSteady());
             }
 
             @Override

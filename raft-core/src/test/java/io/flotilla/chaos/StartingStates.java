@@ -50,6 +50,13 @@ final class StartingStates {
                 }
             }
             case START_DIVERGED -> diverge(leader, start.argument());
+            case START_SUPPORTED -> {
+                for (int id = 1; id <= MAX_REPLICAS; id++) {
+                    perform(Kind.SUPPORT, id, 0);
+                }
+                propose(leader, 2);
+                repeat(DELIVER, leader, start.argument());
+            }
             case START_LEASED -> {
                 perform(SET_LEASE, leader, 0);
                 settleAndAnnounce(leader, NOBODY);

@@ -44,6 +44,38 @@ enum PlantedMistake {
     NO_CHECK_OF_A_SNAPSHOTS_TERM(
             "logMatching",
             new Edit("RaftLog", "index > commit && termAt(index) != term", "index > commit && index > lastIndex()")),
+    DEFERRED_ACKNOWLEDGEMENT_BEFORE_THE_SYNC(
+            "leaderCompleteness",
+            new Edit("DeferredInputs", "blockCount - (lastWriteId - durableWriteId);", "blockCount;")),
+    DEFERRED_ACKNOWLEDGEMENT_AFTER_A_TRUNCATION(
+            "leaderCompleteness",
+            new Edit(
+                    "Outbox",
+                    "hold(heldForWrite, new Held(ack, writeId));",
+                    "hold(heldForWrite, new Held(ack, writeId)); wasDeferred.add(ack);"),
+            new Edit(
+                    "Outbox",
+                    "if (message.term() >= term) {",
+                    "if (message.term() >= term || wasDeferred.contains(message)) {"),
+            new Edit(
+                    "Outbox",
+                    "private boolean hasUnflushed;",
+                    "private boolean hasUnflushed; ArrayList<Message> wasDeferred = new ArrayList<>();")),
+    VOTE_WITHOUT_THE_DEFERRED_ENTRIES(
+            "leaderCompleteness",
+            new Edit(
+                    "Election",
+                    "raft.log().isUpToDate(message.lastIndex(), message.lastTerm());\n        if (granted)",
+                    "raft.log().isUpToDate(message.lastIndex() + raft.justAdopted, message.lastTerm());\n        if (granted)"),
+            new Edit("Raft", "    long applyLagNs;", "long applyLagNs; long justAdopted;"),
+            new Edit(
+                    "Raft",
+                    "        trimMemory();\n        Invariants.checkIndexOrder(this);",
+                    "trimMemory(); justAdopted = 0;"),
+            new Edit(
+                    "DeferredInputs",
+                    "raft.onDeferredContact(leaderId, term, heardNs);",
+                    "raft.onDeferredContact(leaderId, term, heardNs); raft.justAdopted = lastIndex - raft.log().lastIndex();")),
     LEASE_AFTER_A_TRANSFER("linearizableReads", new Edit("Leader", "reads().lease.disable();", "")),
     LEASE_WITHOUT_A_MARGIN_FOR_DRIFT(
             "linearizableReads", new Edit("LeaderLease", "durationNs - durationNs / 10", "durationNs"));
@@ -67,14 +99,17 @@ enum PlantedMistake {
         List<String> arguments = new ArrayList<>(
                 List.of("-proc:none", "-cp", System.getProperty("java.class.path"), "-d", directory.toString()));
         for (Edit edit : edits) {
-            String source = Files.readString(sources.resolve(edit.type + ".java"));
+            Path copy = directory.resolve(edit.type + ".java");
+            if (!Files.exists(copy)) {
+                arguments.add(
+                        Files.copy(sources.resolve(edit.type + ".java"), copy).toString());
+            }
+            String source = Files.readString(copy);
             assertThat(source.indexOf(edit.right))
                     .as("%s.java must have \"%s\" once; adapt the mistake to the source", edit.type, edit.right)
                     .isNotNegative()
                     .isEqualTo(source.lastIndexOf(edit.right));
-            arguments.add(
-                    Files.writeString(directory.resolve(edit.type + ".java"), source.replace(edit.right, edit.wrong))
-                            .toString());
+            Files.writeString(copy, source.replace(edit.right, edit.wrong));
         }
         assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new)))
                 .as("the compiler's exit code")

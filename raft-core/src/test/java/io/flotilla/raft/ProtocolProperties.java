@@ -48,6 +48,7 @@ class ProtocolProperties {
     void logMatching(@ForAll("schedules") Schedule schedule) {
         ScheduleRun run = run(schedule, Guarantee.LOG_MATCHING);
         expectOften("a follower replaces entries", run.checks().truncations() > 0);
+        expectOften("an append is stored without a step", run.hasReached(Situation.DEFERRED_APPEND));
         expectOften("a snapshot is installed", run.hasReached(Situation.INSTALL));
     }
 

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param maxResultBytes a further limit on {@link MemoryShares#sessionResults}
  * @param maxPartBytes a further limit on the parts of large commands. A command above it is cut if its group can apply
  *     parts
+ * @param deferral when steady replicas defer their inputs
  */
 public record InternalLimits(
         int maxMessageBytes,
@@ -37,7 +38,17 @@ public record InternalLimits(
         long laggingLogBytes,
         boolean support,
         long maxResultBytes,
-        int maxPartBytes) {
+        int maxPartBytes,
+        Deferral deferral) {
+    /**
+     * @param aboveAwake replicas defer inputs while the host has more awake replicas than this
+     * @param sweeps false only in tests, which show that no caller waits for a sweep
+     */
+    public record Deferral(int aboveAwake, boolean sweeps) {
+        public static final Deferral PRODUCTION = new Deferral(1024, true);
+        public static final Deferral ALWAYS = new Deferral(0, true);
+    }
+
     public static final InternalLimits PRODUCTION = new InternalLimits(
             Limits.MAX_MESSAGE_BYTES,
             Limits.MAX_SESSIONS,
@@ -70,7 +81,24 @@ public record InternalLimits(
                 laggingLogBytes,
                 support,
                 Long.MAX_VALUE,
-                Integer.MAX_VALUE);
+                Integer.MAX_VALUE,
+                Deferral.PRODUCTION);
+    }
+
+    public InternalLimits withDeferral(Deferral value) {
+        return new InternalLimits(
+                maxMessageBytes,
+                maxSessions,
+                pacedRounds,
+                groupsInProgress,
+                manyAwake,
+                logBlocks,
+                maxLogBytes,
+                laggingLogBytes,
+                support,
+                maxResultBytes,
+                maxPartBytes,
+                value);
     }
 
     public InternalLimits withSupport(boolean value) {
@@ -85,7 +113,8 @@ public record InternalLimits(
                 laggingLogBytes,
                 value,
                 maxResultBytes,
-                maxPartBytes);
+                maxPartBytes,
+                deferral);
     }
 
     public InternalLimits withLaggingLogBytes(long bytes) {
@@ -100,7 +129,8 @@ public record InternalLimits(
                 bytes,
                 support,
                 maxResultBytes,
-                maxPartBytes);
+                maxPartBytes,
+                deferral);
     }
 
     /** The size up to which waiting snapshot files cost too little to be limited. */

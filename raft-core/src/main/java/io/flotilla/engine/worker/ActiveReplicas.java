@@ -47,6 +47,7 @@ public final class ActiveReplicas {
     private final ReplicaTimers replicaTimers;
     private final Leaders leaders;
     private final LogMemory memory;
+    private final SteadyReplicas steady;
     private final Long2ObjectHashMap<Replica> byGroup = new Long2ObjectHashMap<>();
     /** The replicas that are awake. */
     private final ArrayList<Replica> replicas = new ArrayList<>();
@@ -59,7 +60,12 @@ public final class ActiveReplicas {
     private int sampleStart;
 
     public ActiveReplicas(
-            Timers timers, Admission admission, LinkTurns turns, EngineConfig config, InternalLimits limits) {
+            Timers timers,
+            Admission admission,
+            LinkTurns turns,
+            EngineConfig config,
+            InternalLimits limits,
+            Counters counters) {
         this.memory = new LogMemory(MemoryShares.logEntries(config, limits), timers.nowNs());
         this.manyAwake = limits.manyAwake();
         this.cachedReplicas = Math.max(1, manyAwake / 32);
@@ -68,6 +74,7 @@ public final class ActiveReplicas {
         this.turns = turns;
         this.replicaTimers = new ReplicaTimers(timers, this, admission);
         this.leaders = new Leaders(this, timers, limits.pacedRounds());
+        this.steady = new SteadyReplicas(this, timers, limits.deferral(), config.stepWorkers(), counters);
     }
 
     public Admission admission() {
@@ -80,6 +87,10 @@ public final class ActiveReplicas {
 
     public LogMemory memory() {
         return memory;
+    }
+
+    public SteadyReplicas steady() {
+        return steady;
     }
 
     /** Gives a replica a message that {@link RefusedAppends#admit} has returned. */
@@ -131,6 +142,8 @@ public final class ActiveReplicas {
     /** Stops the timers and heartbeats of an awake replica until its next input. */
     public void suspend(Replica replica, SleepState.Phase phase) {
         process();
+        replay(replica);
+        assert !anyTouched() : replica.key() + " was chosen to sleep without its deferred inputs";
         replica.publishStatus(timers.protocolNowNs());
         removeFromAwake(replica);
         replica.releaseBuffers();
@@ -157,6 +170,7 @@ public final class ActiveReplicas {
 
     /** Removes a replica, which is never processed again. Returns null if there is none. */
     public @Nullable Replica remove(long groupId) {
+        find(groupId); // replays its deferred inputs
         process(); // the replica must issue its pending writes, and leave the list of touched replicas
         Replica replica = byGroup.remove(groupId);
         if (replica != null) {
@@ -197,8 +211,20 @@ public final class ActiveReplicas {
         return replicas.get(place);
     }
 
-    /** Returns the replica of a group. The last result is cached, because requests come in runs for one group. */
+    /** Returns the replica of a group, which has handled its deferred inputs. */
     public @Nullable Replica find(long groupId) {
+        Replica replica = peek(groupId);
+        if (replica != null) {
+            replay(replica);
+        }
+        return replica;
+    }
+
+    /**
+     * Returns the replica of a group, for an input that it may defer. The last result is cached, because requests come
+     * in runs for one group.
+     */
+    public @Nullable Replica peek(long groupId) {
         Replica last = lastFound;
         if (last == null || last.groupId() != groupId) {
             last = byGroup.get(groupId);
@@ -265,6 +291,7 @@ public final class ActiveReplicas {
             admission.onProcessed(replica);
             countMemory(replica);
             reschedule(replica);
+            steady.onSettled(replica);
         }
         touched.clear();
         memory.publish(timers.nowNs());
@@ -272,11 +299,15 @@ public final class ActiveReplicas {
 
     /** Delivers a finished apply task. Most leave no other work, and then the replica is not processed. */
     public void onApplied(ApplyTask task) {
+        if (steady.tryDefer(task)) {
+            return;
+        }
         Replica replica = task.replica();
         runGuarded(replica, task, Replica::onApplied);
         if (replica.trySkipProcessing(timers.protocolNowNs())) {
             admission.onProcessed(replica);
             countMemory(replica);
+            steady.onSettled(replica);
         } else {
             touch(replica);
         }
@@ -314,6 +345,13 @@ public final class ActiveReplicas {
         touch(replica);
     }
 
+    /** Lets a steady replica handle its deferred inputs. */
+    void replay(Replica replica) {
+        if (replica.mayHaveDeferredInputs()) {
+            runGuarded(replica, replica, (r, same, now) -> {});
+        }
+    }
+
     /** Runs an operation on a replica. A broken invariant or a bug fails only that replica. */
     public void runGuarded(Replica replica, Action action) {
         runGuarded(replica, action, (r, what, now) -> what.on(r, now));
@@ -325,6 +363,7 @@ public final class ActiveReplicas {
             hooks.wake(replica);
         }
         try {
+            replica.replay();
             input.on(replica, argument, timers.protocolNowNs());
         } catch (ProtocolError
                 | CorruptBlockException

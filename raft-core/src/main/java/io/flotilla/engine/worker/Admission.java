@@ -150,6 +150,13 @@ public final class Admission {
         slots.freeIfDone(replica);
     }
 
+    /** Called for a steady replica, which has applied an entry and is not processed. */
+    void onApplied(Replica replica) {
+        if (replica.slotPeriod != 0) {
+            slots.free(replica, true);
+        }
+    }
+
     /** Expires slots and updates the limit of the inbox. Call at the start of each iteration. */
     public void beginIteration(int replicas) {
         slots.expire(maxInProgress);

@@ -78,12 +78,16 @@ final class AdmissionSlots {
                 || (replica.appliedIndex() <= replica.slotIndex && replica.hasRequestsInProgress())) {
             return;
         }
+        free(replica, replica.raft().leaderId() != 0);
+    }
+
+    void free(Replica replica, boolean hasLeader) {
         takenInThisPeriod -= replica.slotPeriod == period ? 1 : 0;
         takenInLastPeriod -= nextPeriod(replica.slotPeriod) == period ? 1 : 0;
         replica.slotPeriod = 0;
         progressNs = timers.protocolNowNs();
         // Without a leader, the replica's requests have failed, so their duration says nothing about the load.
-        if (replica.raft().leaderId() != 0) {
+        if (hasLeader) {
             updateDurationEstimate(progressNs - replica.slotSinceNs);
         }
     }

@@ -15,6 +15,8 @@ public final class Counters implements RaftObserver {
     private final AtomicLong writeBatches = new AtomicLong();
     private final AtomicLong snapshots = new AtomicLong();
     private final AtomicLong steps = new AtomicLong();
+    private final AtomicLong deferredInputs = new AtomicLong();
+    private final AtomicLong deferredAppends = new AtomicLong();
     private final AtomicLong messages = new AtomicLong();
     private final AtomicLong sentBytes = new AtomicLong();
     private volatile int suspended;
@@ -68,6 +70,14 @@ public final class Counters implements RaftObserver {
         increment(steps);
     }
 
+    void onDeferredInput() {
+        increment(deferredInputs);
+    }
+
+    void onDeferredAppend() {
+        increment(deferredAppends);
+    }
+
     /** Sets the number of messages that the worker has sent, of any kind. */
     public void setMessages(long count) {
         messages.lazySet(count);
@@ -119,6 +129,8 @@ public final class Counters implements RaftObserver {
         totals.merge("inputs_ignored", ignored(), Long::sum);
         totals.merge("write_batches", writeBatches(), Long::sum);
         totals.merge("protocol_steps", steps.get(), Long::sum);
+        totals.merge("deferred_inputs", deferredInputs.get(), Long::sum);
+        totals.merge("deferred_appends", deferredAppends.get(), Long::sum);
         totals.merge("messages_sent", messages.get(), Long::sum);
         totals.merge("sent_bytes", sentBytes.get(), Long::sum);
         totals.merge("snapshots", snapshots(), Long::sum);

@@ -84,6 +84,15 @@ public final class LogMemory {
         }
     }
 
+    boolean isBelowHalf() {
+        return heldBytes + readBytes.get() <= limitBytes / 2;
+    }
+
+    /** Counts entries that a steady replica holds outside its protocol. The next recount replays them first. */
+    void onDeferred(Replica replica, long bytes) {
+        setCountedBytes(replica, replica.countedBytes + bytes);
+    }
+
     /** Stops counting the entries of a replica that is suspended or removed. */
     void onInactive(Replica replica) {
         accepted = replica.equals(accepted) ? null : accepted;

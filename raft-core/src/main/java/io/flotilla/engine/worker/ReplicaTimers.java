@@ -106,7 +106,8 @@ final class ReplicaTimers {
             return 0;
         }
         long loadNs = admission.inProgress() * COMMIT_DELAY_PER_GROUP_NS + 2 * admission.waitNs();
-        return Math.min(COMMIT_DELAY_NS + loadNs, replica.electionTimeoutNs());
+        // A steady follower may wait for the other half before it applies the entries.
+        return Math.min(COMMIT_DELAY_NS + loadNs, replica.electionTimeoutNs() / 2);
     }
 
     /**
@@ -161,6 +162,15 @@ final class ReplicaTimers {
         }
     }
 
+    /** Makes the timer of an awake replica fire within that time. Unlike {@link #arm}, it replays no inputs. */
+    void fireWithin(Replica replica, long delayNs) {
+        long atNs = timers.nowNs() + delayNs - TICK_NS;
+        if (atNs < replica.timerDeadlineNs()) {
+            disarm(replica);
+            wheel.add(replica, atNs);
+        }
+    }
+
     private static boolean isRunning(Replica replica) {
         return replica.isActive() && replica.sleep().isAwake();
     }
@@ -192,6 +202,9 @@ final class ReplicaTimers {
         int count = Math.min(fired.size(), TIMERS_PER_ITERATION);
         for (int i = 0; i < count; i++) {
             fire(fired.remove(), worker);
+            if (groups.steady().isEnabled()) {
+                groups.processIfBatchIsFull();
+            }
         }
         return count;
     }
@@ -199,6 +212,7 @@ final class ReplicaTimers {
     private void fire(Replica replica, Timers.Tasks worker) {
         long nowNs = timers.nowNs();
         long protocolNowNs = timers.protocolNowNs();
+        groups.replay(replica);
         if (replica.callersDueNs <= nowNs) {
             checkCallers(replica);
         }
@@ -223,6 +237,7 @@ final class ReplicaTimers {
             }
         }
         arm(replica);
+        groups.steady().onSettled(replica);
     }
 
     /**

@@ -7,6 +7,7 @@ import io.flotilla.config.Limits;
 import io.flotilla.config.SnapshotLimits;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.sim.Link;
+import io.flotilla.sim.Scenario;
 import io.flotilla.sim.SeededNumbers;
 import io.flotilla.sim.Setting;
 import io.flotilla.sim.SimHost;
@@ -73,7 +74,7 @@ final class Cluster {
         numbers = new SeededNumbers(seed ^ 0xF1EE_7000L);
         settings = FleetSettings.draw(numbers);
         hasRegistry = settings.placement() && numbers.chance(40);
-        stage = new Stage(settings.shape(), seed, settings.engine(), settings.limits());
+        stage = new Stage(Scenario.withDeferralOf(seed, settings.shape()), seed, settings.engine(), settings.limits());
         world = stage.world();
         for (int number = 1; number <= settings.shape().get(Setting.HOSTS); number++) {
             hosts.add(new FleetHost(this, number));

@@ -11,6 +11,7 @@ import java.util.concurrent.ConcurrentSkipListSet;
  */
 public final class FleetCoverage {
     private final Set<String> missing = new ConcurrentSkipListSet<>(List.of(
+            "append stored without a step",
             "call during close",
             "checkConsistency succeeded",
             "client behind a load balancer",

@@ -124,7 +124,8 @@ record FleetSettings(
                 laggingLogBytes,
                 true,
                 maxResultBytes,
-                partBytes);
+                partBytes,
+                InternalLimits.Deferral.PRODUCTION);
     }
 
     /** Five of six runs cut commands. A typical command then has two or three parts, which keeps the runs cheap. */

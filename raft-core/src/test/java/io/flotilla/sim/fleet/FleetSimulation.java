@@ -71,6 +71,9 @@ public final class FleetSimulation {
         Theme theme = cluster.settings.theme();
         generator.run(
                 theme == Theme.LEASES || theme == Theme.IDLE ? 60_000 : cluster.numbers.pick(10_000, 30_000, 60_000));
+        if (cluster.hosts.stream().anyMatch(FleetSimulation::hasDeferredAppends)) {
+            cluster.reach("append stored without a step");
+        }
         Recovery recovery = new Recovery(cluster, calls, clients);
         boolean recovered = recovery.run();
         if (recovered && cluster.settings.groups() > 2) {
@@ -107,6 +110,10 @@ public final class FleetSimulation {
         World world = cluster.world;
         return new RunReport(
                 seed, world.events(), generator.performed(), world.passedNs(), calls.succeeded(), true, world.hash());
+    }
+
+    private static boolean hasDeferredAppends(FleetHost host) {
+        return host.isUp() && host.runningNode().info().counters().getOrDefault("deferred_appends", 0L) > 0;
     }
 
     private void runEpisode(Episodes.Entry episode, Path exports) {

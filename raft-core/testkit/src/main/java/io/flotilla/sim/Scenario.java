@@ -45,7 +45,13 @@ public record Scenario(long seed, Shape shape, List<Fault> faults) {
         return drawFaults(seed, FiniteResources.draw(numbers, shape).with(Setting.EVENTS, events), numbers);
     }
 
-    private static Scenario drawFaults(long seed, Shape shape, SeededNumbers numbers) {
+    /** Sets {@link Setting#DEFERRAL} for four of every eight seeds. */
+    public static Shape withDeferralOf(long seed, Shape shape) {
+        return shape.with(Setting.DEFERRAL, Math.floorMod(seed, 8) / 4);
+    }
+
+    private static Scenario drawFaults(long seed, Shape drawn, SeededNumbers numbers) {
+        Shape shape = withDeferralOf(seed, drawn);
         long events = shape.get(Setting.EVENTS);
         List<FaultKind> kinds = new ArrayList<>();
         long keepPercent = 15 + numbers.below(70);

@@ -76,7 +76,13 @@ public enum Setting {
     /** The rate at which a state machine saves and restores a snapshot, in kB/s; 0 for no limit. */
     SNAPSHOT_KB_PER_S(0, 100_000_000),
     /** Requests per second that arrive at a steady rate, whether or not earlier ones have completed. */
-    STEADY_LOAD(0, 100_000);
+    STEADY_LOAD(0, 100_000),
+    /**
+     * 1: replicas defer inputs as on a host with thousands of busy groups, so followers apply in larger, later batches.
+     *
+     * @since 0.11
+     */
+    DEFERRAL(0, 1);
 
     /** The value of {@link #MACHINE} for on-disk state machines. */
     public static final long ON_DISK = 2;

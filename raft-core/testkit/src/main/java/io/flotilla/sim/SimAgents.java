@@ -48,7 +48,7 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
     }
 
     SimAgents(World world, SimHost host, InternalLimits limits) {
-        this.limits = limits;
+        this.limits = world.shape().is(Setting.DEFERRAL) ? limits.withDeferral(InternalLimits.Deferral.ALWAYS) : limits;
         this.world = world;
         this.host = host;
     }

@@ -3,6 +3,7 @@ package io.flotilla.sim.fleet.episode;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.fleet.CounterHosts;
+import io.flotilla.sim.Scenario;
 import io.flotilla.sim.SeededNumbers;
 import io.flotilla.sim.Setting;
 import io.flotilla.sim.Shape;
@@ -69,7 +70,7 @@ final class Episode extends CounterHosts {
                 .with(Setting.DISK_US, numbers.pick(50, 1000, 5000))
                 .with(Setting.NET_US, numbers.pick(50, 500, 2000))
                 .with(Setting.UPDATE_US, 1);
-        return new Drawn(numbers, engine, new Stage(shape, seed, engine, limits));
+        return new Drawn(numbers, engine, new Stage(Scenario.withDeferralOf(seed, shape), seed, engine, limits));
     }
 
     /** Bootstraps the groups {@code [low, high)}, and waits until they are ready. */

@@ -1,0 +1,80 @@
+package io.flotilla.replica;
+
+import io.flotilla.raft.DeferredInputs;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Adds the engine's part to a replica's {@link DeferredInputs}: the end of an apply task, for which nothing waits. A
+ * subclass, so that a deferred input reads one object. Owned by the step worker.
+ */
+public final class SteadyState extends DeferredInputs {
+    private final Replica replica;
+    private final ReplicaServices services;
+    private final long electionTimeoutNs;
+
+    /** The last index of the running apply task if its end may be deferred; otherwise 0. */
+    private long deferrableIndex;
+    /** A task that ends after this time shows a lag, which the replica must measure. */
+    private long lagsFromNs;
+
+    private @Nullable ApplyTask endedTask;
+    private long endedNs;
+
+    SteadyState(Replica replica, ReplicaServices services) {
+        super(replica.key(), replica.groupUid());
+        this.replica = replica;
+        this.services = services;
+        this.electionTimeoutNs = replica.electionTimeoutNs();
+    }
+
+    public long electionTimeoutNs() {
+        return electionTimeoutNs;
+    }
+
+    void setDeferrableTask(long lastIndex, long deadlineNs) {
+        deferrableIndex = lastIndex;
+        lagsFromNs = deadlineNs;
+    }
+
+    /**
+     * Defers the end of an apply task. Returns false if the replica must handle it now.
+     *
+     * @param nowNs the protocol time
+     */
+    public boolean tryDefer(ApplyTask task, long nowNs) {
+        if (!isSteady()
+                || task.high - 1 != deferrableIndex
+                || services.nowNs() - lagsFromNs > 0
+                || !task.hasOnlyApplied()) {
+            return false;
+        }
+        task.releasePermits(); // the callers have their results, and their next proposals may need the memory
+        endedTask = task;
+        endedNs = nowNs;
+        return true;
+    }
+
+    boolean hasTask() {
+        return endedTask != null;
+    }
+
+    /** Hands a deferred task back to the replica, with the time of its end. Returns false if there is none. */
+    boolean finishTask() {
+        ApplyTask task = endedTask;
+        if (task == null) {
+            return false;
+        }
+        endedTask = null;
+        replica.onApplied(task, endedNs);
+        return true;
+    }
+
+    /** A replay can begin inside any use of the protocol, so the replica does the rest when it is next processed. */
+    @Override
+    protected void onReplayed(boolean hadEntries, long heardNs) {
+        if (hadEntries) {
+            replica.onDeferredEntries(heardNs);
+        }
+        services.touch(replica);
+    }
+}
