@@ -476,6 +476,7 @@ public final class RaftNode {
      * {@link #membership} and {@link #usesLeases}.
      */
     public boolean trySteady(DeferredInputs inputs) {
+        clearTaken();
         if (hasUpdate() || !inputs.tryBegin(raft())) {
             return false;
         }
@@ -488,7 +489,6 @@ public final class RaftNode {
         DeferredInputs inputs = deferred;
         if (inputs != null) {
             deferred = null;
-            clearTaken();
             inputs.replay(state);
         }
     }
@@ -503,7 +503,7 @@ public final class RaftNode {
 
     private void clearTaken() {
         if (taken) {
-            raft().update().clear();
+            state.update().clear();
             taken = false;
         }
     }

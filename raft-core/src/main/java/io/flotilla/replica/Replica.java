@@ -446,8 +446,12 @@ public final class Replica extends Scheduled {
 
     // ---- deferred inputs --------------------------------------------------------------------------------------------
 
-    /** Lets the replica defer inputs until its next use, unless a caller, a subscriber or other work waits for them. */
-    public void trySteady() {
+    /**
+     * Lets the replica defer inputs until its next use, unless a caller, a subscriber or other work waits for them.
+     *
+     * @param protocolDueNs see {@link SteadyState#protocolDueNs}
+     */
+    public void trySteady(long protocolDueNs) {
         if (!hasNoWork()
                 || isInstalling()
                 || (requests != null && lastRole != RoleKind.LEADER && !requests.isEmpty())
@@ -461,6 +465,8 @@ public final class Replica extends Scheduled {
             steady = new SteadyState(this, services);
         }
         steady.setDeferrableTask(clock == null && feed.mayDeferTaskEnd() ? raft.applyTo() : 0, lag.lagsFromNs());
+        steady.protocolDueNs = protocolDueNs;
+        steady.sweepDueNs = Long.MAX_VALUE;
         raft.trySteady(steady);
     }
 

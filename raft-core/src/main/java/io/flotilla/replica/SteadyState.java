@@ -17,6 +17,12 @@ public final class SteadyState extends DeferredInputs {
     /** A task that ends after this time shows a lag, which the replica must measure. */
     private long lagsFromNs;
 
+    /** The protocol time at which the protocol needs the replica's timer; {@code Long.MAX_VALUE} for never. */
+    public long protocolDueNs;
+
+    /** When the deferred inputs must be replayed; {@code Long.MAX_VALUE} while there are none. */
+    public long sweepDueNs;
+
     private @Nullable ApplyTask endedTask;
     private long endedNs;
 

@@ -1,5 +1,6 @@
 package io.flotilla.engine.worker;
 
+import io.flotilla.replica.SteadyState;
 import static io.flotilla.engine.worker.Timers.STATUS_PERIOD_NS;
 import static io.flotilla.replica.TimerWheel.TICK_NS;
 
@@ -162,13 +163,36 @@ final class ReplicaTimers {
         }
     }
 
-    /** Makes the timer of an awake replica fire within that time. Unlike {@link #arm}, it replays no inputs. */
-    void fireWithin(Replica replica, long delayNs) {
-        long atNs = timers.nowNs() + delayNs - TICK_NS;
+    /** Makes the timer of an awake replica fire by that time. Unlike {@link #arm}, it replays no inputs. */
+    void fireBy(Replica replica, long atNs) {
         if (atNs < replica.timerDeadlineNs()) {
             disarm(replica);
             wheel.add(replica, atNs);
         }
+    }
+
+    /** The earliest protocol time at which a tick is due, or a message is suspected to be lost. */
+    long protocolDueNs(Replica replica) {
+        return Math.min(answerDueNs(replica), replica.raft().nextDeadlineNs());
+    }
+
+    /**
+     * Moves the timer of a steady replica on if nothing is due, without a replay. Deferred inputs only postpone the
+     * protocol's deadlines.
+     */
+    private boolean tryPostpone(Replica replica) {
+        SteadyState steady = replica.steadyState();
+        if (steady == null) {
+            return false;
+        }
+        long atNs = Math.min(
+                Math.min(replica.callersDueNs, Math.min(replica.commitDueNs, replica.maintenanceDueNs)),
+                Math.min(steady.sweepDueNs, timers.toClockNs(steady.protocolDueNs)));
+        if (atNs <= timers.nowNs()) {
+            return false;
+        }
+        fireBy(replica, atNs);
+        return true;
     }
 
     private static boolean isRunning(Replica replica) {
@@ -212,6 +236,9 @@ final class ReplicaTimers {
     private void fire(Replica replica, Timers.Tasks worker) {
         long nowNs = timers.nowNs();
         long protocolNowNs = timers.protocolNowNs();
+        if (tryPostpone(replica)) {
+            return;
+        }
         groups.replay(replica);
         if (replica.callersDueNs <= nowNs) {
             checkCallers(replica);

@@ -1,5 +1,6 @@
 package io.flotilla.engine.worker;
 
+import static io.flotilla.replica.TimerWheel.TICK_NS;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.Message;
@@ -25,7 +26,7 @@ public final class SteadyReplicas {
     private static final long MIN_SWEEP_NS = 200_000_000L;
 
     /** A busy worker needs longer to return to each replica, and a sweep pays only for several inputs. */
-    private static final long SWEEP_NS_PER_REPLICA = 100_000L;
+    private static final long SWEEP_NS_PER_REPLICA = 200_000L;
 
     private final ActiveReplicas groups;
     private final Timers timers;
@@ -50,7 +51,7 @@ public final class SteadyReplicas {
     /** Lets a replica without pending work defer its next inputs. Call it last, because any use ends that state. */
     void onSettled(Replica replica) {
         if (isEnabled() && replica.sleep().isAwake()) {
-            replica.trySteady();
+            replica.trySteady(groups.timers().protocolDueNs(replica));
         }
     }
 
@@ -110,9 +111,10 @@ public final class SteadyReplicas {
     /** Schedules the sweep. It leaves half of the election timeout to the delay of the commit index. */
     private void onDeferred(Replica replica, SteadyState steady) {
         counters.onDeferredInput();
-        if (limits.sweeps()) {
+        if (steady.sweepDueNs == Long.MAX_VALUE && limits.sweeps()) {
             long delayNs = Math.max(MIN_SWEEP_NS, SWEEP_NS_PER_REPLICA * groups.awakeCount());
-            groups.timers().fireWithin(replica, Math.min(delayNs, steady.electionTimeoutNs() / 2));
+            steady.sweepDueNs = timers.nowNs() + Math.min(delayNs, steady.electionTimeoutNs() / 2) - TICK_NS;
+            groups.timers().fireBy(replica, steady.sweepDueNs);
         }
     }
 }

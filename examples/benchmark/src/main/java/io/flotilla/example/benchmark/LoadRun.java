@@ -109,6 +109,7 @@ final class LoadRun {
     static void putCounts(Map<String, Long> before, Map<String, Long> after, long ops, JsonLine line) {
         ToLongFunction<String> growth = name -> after.getOrDefault(name, 0L) - before.getOrDefault(name, 0L);
         line.put("steps_per_op", (double) growth.applyAsLong("protocol_steps") / ops)
+                .put("deferred_per_op", (double) growth.applyAsLong("deferred_inputs") / ops)
                 .put("messages_per_op", (double) growth.applyAsLong("messages_sent") / ops)
                 .put("log_bytes_per_op", (double) growth.applyAsLong("log_bytes") / ops)
                 .put("network_bytes_per_op", (double) growth.applyAsLong("sent_bytes") / ops)

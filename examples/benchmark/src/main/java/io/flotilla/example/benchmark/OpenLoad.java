@@ -1,5 +1,6 @@
 package io.flotilla.example.benchmark;
 
+import java.util.SplittableRandom;
 import io.flotilla.FlotillaException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -34,6 +35,10 @@ final class OpenLoad {
     private final byte[] payload;
     private final boolean reading;
     private final Latencies latencies = new Latencies();
+    private final SplittableRandom random = new SplittableRandom(2);
+    private final Latencies mixedReads = new Latencies();
+    private final Latencies mixedWrites = new Latencies();
+    private int readPercent;
     private final LongAdder busy = new LongAdder();
     private final LongAdder errors = new LongAdder();
     private final LongAdder outstanding = new LongAdder();
@@ -46,6 +51,21 @@ final class OpenLoad {
         this.reading = reading;
     }
 
+    /** Makes that share of the requests reads on a random replica, and the arrivals a Poisson process. */
+    void mixWithReads(int percent) {
+        readPercent = percent;
+    }
+
+    /** The latencies of a mixed load's reads since the last call, in microseconds. */
+    Histogram takeReads() {
+        return mixedReads.take();
+    }
+
+    /** As {@link #takeReads}, for its writes. */
+    Histogram takeWrites() {
+        return mixedWrites.take();
+    }
+
     /**
      * Issues requests on this thread for {@code durationMs}. Requests still outstanding at the end count towards the
      * next interval.
@@ -53,8 +73,10 @@ final class OpenLoad {
     Interval run(long perSecond, long durationMs) {
         long beginNs = System.nanoTime();
         long count = perSecond * durationMs / 1000;
+        double position = 0;
         for (long i = 1; i <= count; i++) {
-            long dueNs = beginNs + (long) ((double) i / perSecond * NANOS_PER_SECOND);
+            position += readPercent > 0 ? random.nextExponential() : 1;
+            long dueNs = beginNs + (long) (position / perSecond * NANOS_PER_SECOND);
             for (long waitNs = dueNs - System.nanoTime(); waitNs > 0; waitNs = dueNs - System.nanoTime()) {
                 LockSupport.parkNanos(waitNs);
             }
@@ -66,10 +88,14 @@ final class OpenLoad {
 
     private void issue(long dueNs) {
         int group = picker.next();
-        int replica = Math.max(0, target.leader(group));
+        boolean isMixedRead = readPercent > 0 && random.nextInt(100) < readPercent;
+        int replica = isMixedRead ? random.nextInt(Target.REPLICAS) : Math.max(0, target.leader(group));
         outstanding.increment();
-        CompletableFuture<?> answer = reading ? target.read(group, replica) : target.propose(group, replica, payload);
+        CompletableFuture<?> answer = reading || isMixedRead ? target.read(group, replica) : target.propose(group, replica, payload);
         var unused = answer.handle((result, error) -> {
+            if (readPercent > 0 && error == null) {
+                (isMixedRead ? mixedReads : mixedWrites).record(System.nanoTime() - dueNs);
+            }
             recordCompletion(dueNs, error);
             return null;
         });

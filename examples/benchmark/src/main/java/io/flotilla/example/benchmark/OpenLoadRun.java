@@ -17,12 +17,15 @@ final class OpenLoadRun {
                 new GroupPicker(options.groups, options.zipf()),
                 options.payloadBytes,
                 options.workload == Workload.READ);
+        load.mixWithReads(options.readPercent);
         long warmupMs = TimeUnit.SECONDS.toMillis(options.warmupSeconds);
         load.run(options.rate, warmupMs * 3 / 4);
         // Reading the counters visits every group and delays requests. Do it now, so that the backlog drains during the
         // warm-up.
         Map<String, Long> countersBefore = target.counters();
         long counted = load.run(options.rate, warmupMs / 4).latencies().getTotalCount();
+        load.takeReads();
+        load.takeWrites();
         FlightRecording recording = FlightRecording.begin(options.recording());
         Meter before = Meter.read(LoadRun.existingAncestor(options.directory));
         OpenLoad.Interval running = load.run(options.rate, TimeUnit.SECONDS.toMillis(options.seconds));
@@ -39,6 +42,10 @@ final class OpenLoadRun {
                 .put("max_us", latencies.getMaxValue())
                 .put("busy", all.busy())
                 .put("errors", all.errors());
+        if (options.readPercent > 0) {
+            line.put("write_p99_us", load.takeWrites().getValueAtPercentile(99))
+                    .put("read_p99_us", load.takeReads().getValueAtPercentile(99));
+        }
         if (!load.lastError().isEmpty()) {
             line.put("last_error", load.lastError());
         }

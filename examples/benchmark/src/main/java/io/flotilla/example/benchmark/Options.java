@@ -48,6 +48,11 @@ final class Options {
     @Option(names = "--rate", description = "Requests per second of an open loop; 0 for a closed loop.")
     int rate = 0;
 
+    @Option(
+            names = "--reads",
+            description = "Percent of an open loop's requests that are reads on any host. Arrivals are then random.")
+    int readPercent = 0;
+
     @Option(names = "--warmup", description = "Seconds of load before the measurement (idle: without load).")
     int warmupSeconds = 20;
 
@@ -164,6 +169,10 @@ final class Options {
                 caller == Caller.LEADER || (workload == Workload.WRITE && rate == 0 && !tls),
                 "--caller needs the write workload, a closed loop and no TLS");
         require(!zipf() || rate > 0, "--distribution=zipf needs an open loop; set --rate");
+        requireWithin("--reads", readPercent, 0, 99);
+        require(
+                readPercent == 0 || (rate > 0 && workload == Workload.WRITE),
+                "--reads needs the write workload and an open loop; set --rate");
         require(!lease || workload == Workload.READ, "--lease=true needs the read workload, not " + workload.label());
     }
 
