@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # benchmark.sh write|read|idle [--name=value ...]: runs one workload on three hosts in one JVM; prints one JSON line.
 #   --round-trip-ms, --bandwidth-mbit and --flush-ms slow its links and log stores.
+#   --rate=N --reads=50 --distribution=zipf, after write, is an uneven load with random arrivals and reads on any host.
 #   --production, right after the workload, selects TLS, sessions, metrics and the G1 collector.
 # benchmark.sh build: builds without running.
 # benchmark.sh save [--name=value ...]: compares log store commits with a plain LMDB layout; one JSON line per case.

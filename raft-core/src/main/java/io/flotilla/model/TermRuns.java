@@ -66,8 +66,8 @@ public final class TermRuns {
         if (index < start || index > lastIndex) {
             return -1;
         }
-        // Every write asks for the last run, so that case avoids the array.
-        return index >= lastRunStart ? lastTerm : term(runOf(index));
+        // Every write asks for the last run and for the start, so these cases avoid the array.
+        return index >= lastRunStart ? lastTerm : index == start ? startTerm : term(runOf(index));
     }
 
     /**

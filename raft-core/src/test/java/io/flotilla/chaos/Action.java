@@ -46,6 +46,8 @@ public record Action(Kind kind, int replica, int argument) {
         START_DIVERGED(Actor.GROUP, Argument.PEER),
         /** Elects the replica, which holds a lease. */
         START_LEASED(Actor.GROUP, Argument.NONE),
+        /** Elects the replica, and commits an entry that enables leases. The peer misses that entry. */
+        START_LEASE_MISSED(Actor.GROUP, Argument.PEER),
         /** Elects the replica. All rely on pulses, and the peer has received entries that it has yet to sync. */
         START_SUPPORTED(Actor.GROUP, Argument.PEER),
 

@@ -94,6 +94,10 @@ final class MembershipChecks implements Checks {
                     node,
                     "sends a witness an entry that no full replica has stored",
                     last);
+        } else if (message instanceof Message.Removed) {
+            Membership known =
+                    logs.quorums().membershipAt(logs.logOf(node), node.raft().commitIndex());
+            expect(!known.members().containsKey(message.to()), node, "announces an uncommitted removal", message);
         } else if (message instanceof Message.Invite) {
             Membership known =
                     logs.quorums().membershipAt(logs.logOf(node), node.raft().commitIndex());

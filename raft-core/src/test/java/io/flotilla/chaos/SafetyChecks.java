@@ -168,6 +168,10 @@ public final class SafetyChecks implements Checks {
             vote(node, request.term(), node.id());
         } else if (message instanceof ReplicateAck ack) {
             acknowledged(node, ack);
+        } else if (message instanceof Message.ReadIndexResponse response
+                && response.index() > 0
+                && response.term() == node.raft().term()) {
+            hasCommittedInItsTerm(node, response.index());
         }
     }
 
@@ -413,9 +417,20 @@ public final class SafetyChecks implements Checks {
         readsServed++;
     }
 
+    /** Only then does a leader know every committed entry (thesis §6.4). */
+    private void hasCommittedInItsTerm(ProtocolNode leader, long readIndex) {
+        expect(
+                LINEARIZABLE_READS,
+                termAt(leader, readIndex) == leader.raft().term(),
+                leader,
+                "gives a read index before it has committed an entry of its term",
+                readIndex);
+    }
+
     @Override
     public void onLeaseRead(ProtocolNode node, long index) {
         expect(LINEARIZABLE_READS, index >= committed.last(), node, "serves a stale read by its lease", index);
+        hasCommittedInItsTerm(node, index);
     }
 
     @Override

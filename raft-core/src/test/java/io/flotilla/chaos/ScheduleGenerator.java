@@ -20,6 +20,7 @@ import java.util.Set;
 final class ScheduleGenerator {
     private static final List<String> ROLES = List.of("vvv", "vvvl", "vvvll", "vvvvv", "vvvv", "vvw", "vvwl", "vvvvw");
     private static final List<Kind> KINDS = List.of(Kind.values());
+    private static final List<Kind> LEASED = List.of(Kind.START_LEASED, Kind.START_LEASE_MISSED);
     private static final int MAX_ACTIONS = 400;
     private static final int MEAN_PERIOD = 40;
 
@@ -49,7 +50,8 @@ final class ScheduleGenerator {
         run = new ScheduleRun(empty, Set.of(), Checks.NONE);
         List<Kind> starts =
                 KINDS.stream().filter(kind -> kind.actor == Actor.GROUP).toList();
-        start = stressesReads && random.nextInt(3) == 0 ? Kind.START_LEASED : starts.get(random.nextInt(starts.size()));
+        List<Kind> choice = stressesReads && random.nextInt(3) == 0 ? LEASED : starts;
+        start = choice.get(random.nextInt(choice.size()));
         int calm = 1 << random.nextInt(3);
         for (Kind kind : KINDS) {
             for (int i = weightOf(kind, calm, stressesReads); i > 0; i--) {
@@ -59,7 +61,7 @@ final class ScheduleGenerator {
     }
 
     private int weightOf(Kind kind, int calm, boolean stressesReads) {
-        boolean leased = start == Kind.START_LEASED;
+        boolean leased = LEASED.contains(start);
         return switch (kind) {
             case START_ELECTED,
                     START_JOINING,
@@ -67,6 +69,7 @@ final class ScheduleGenerator {
                     START_COMPACTED,
                     START_DIVERGED,
                     START_LEASED,
+                    START_LEASE_MISSED,
                     START_SUPPORTED -> 0;
             case DELIVER -> 400 * calm;
             case DELIVER_ALL -> sometimes(60) * calm;
@@ -84,7 +87,8 @@ final class ScheduleGenerator {
             case SET_LEASE -> leased || stressesReads ? sometimes(1) : 0;
             case SUPPORT -> sometimes(6);
             case CHANGE, COMPACT, OFFER, LEADER_LOST, SWEEP -> sometimes(2);
-            case CRASH, CAMPAIGN, TRANSFER, ADD, REMOVE, LAPSE, SEND_COMMIT -> sometimes(1);
+            case REMOVE -> sometimes(2);
+            case CRASH, CAMPAIGN, TRANSFER, ADD, LAPSE, SEND_COMMIT -> sometimes(1);
             case RESTART,
                     ELECTION_DUE,
                     RESUME,
@@ -153,7 +157,7 @@ final class ScheduleGenerator {
                 int size = empty.roles().length();
                 yield new Action(start, leader, 1 + (leader + random.nextInt(size - 1)) % size);
             }
-            case START_DIVERGED, START_SUPPORTED -> new Action(start, leader, otherVoter);
+            case START_DIVERGED, START_SUPPORTED, START_LEASE_MISSED -> new Action(start, leader, otherVoter);
             default -> new Action(start, leader, drawArgument(start));
         };
     }

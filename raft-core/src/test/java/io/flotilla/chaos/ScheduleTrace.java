@@ -44,6 +44,7 @@ final class ScheduleTrace {
                     case START_COMPACTED -> "is elected, and compacts entries that " + peer + " lacks";
                     case START_DIVERGED -> "stores entries alone, while " + peer + " replaces it as leader";
                     case START_LEASED -> "is elected, and gets a lease of " + ScheduleRun.LEASES_MS[0] + " ms";
+                    case START_LEASE_MISSED -> "is elected, and enables leases without " + peer;
                     case START_SUPPORTED -> "is elected, relies on pulses, and has sent " + peer + " entries";
                     case SWEEP -> "replays its deferred inputs";
                     case DELIVER -> "receives " + describe(run.linkOf(action).getFirst());

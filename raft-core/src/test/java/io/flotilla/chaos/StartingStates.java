@@ -57,6 +57,11 @@ final class StartingStates {
                 propose(leader, 2);
                 repeat(DELIVER, leader, start.argument());
             }
+            case START_LEASE_MISSED -> {
+                perform(SET_LEASE, leader, 0);
+                settle(start.argument(), () -> false);
+                perform(LEASE_READ, leader, 0);
+            }
             case START_LEASED -> {
                 perform(SET_LEASE, leader, 0);
                 settleAndAnnounce(leader, NOBODY);

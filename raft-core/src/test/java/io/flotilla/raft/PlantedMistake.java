@@ -76,6 +76,8 @@ enum PlantedMistake {
                     "DeferredInputs",
                     "raft.onDeferredContact(leaderId, term, heardNs);",
                     "raft.onDeferredContact(leaderId, term, heardNs); raft.justAdopted = lastIndex - raft.log().lastIndex();")),
+    LEASE_OF_AN_UNINFORMED_VOTER(
+            "linearizableReads", new Edit("LeaderLease", "answered[i] = informed[i] && ", "answered[i] = ")),
     LEASE_AFTER_A_TRANSFER("linearizableReads", new Edit("Leader", "reads().lease.disable();", "")),
     LEASE_WITHOUT_A_MARGIN_FOR_DRIFT(
             "linearizableReads", new Edit("LeaderLease", "durationNs - durationNs / 10", "durationNs"));

@@ -1,12 +1,12 @@
 package io.flotilla.engine.worker;
 
-import io.flotilla.replica.SteadyState;
 import static io.flotilla.engine.worker.Timers.STATUS_PERIOD_NS;
 import static io.flotilla.replica.TimerWheel.TICK_NS;
 
 import io.flotilla.model.LocalInput;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.Scheduled.WorkList;
+import io.flotilla.replica.SteadyState;
 import io.flotilla.replica.TimerWheel;
 import java.util.ArrayDeque;
 import org.agrona.collections.Hashing;

@@ -1,6 +1,7 @@
 package io.flotilla.engine.worker;
 
 import static io.flotilla.replica.TimerWheel.TICK_NS;
+
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.Message;

@@ -45,7 +45,10 @@ public record Scenario(long seed, Shape shape, List<Fault> faults) {
         return drawFaults(seed, FiniteResources.draw(numbers, shape).with(Setting.EVENTS, events), numbers);
     }
 
-    /** Sets {@link Setting#DEFERRAL} for four of every eight seeds. */
+    /** Sets {@link Setting#DEFERRAL} for four of every eight seeds.
+     *
+     * @since 0.11
+     */
     public static Shape withDeferralOf(long seed, Shape shape) {
         return shape.with(Setting.DEFERRAL, Math.floorMod(seed, 8) / 4);
     }

@@ -222,6 +222,8 @@ final class GroupIndex {
     }
 
     private void publish(ReplicaLog log, StagedLog staged, ChunkTable chunks) {
+        // An append alone frees no block, and the oldest block of a long log is outside the CPU cache.
+        boolean mayFreeBlocks = staged.terms != null || staged.base >= log.terms.firstIndex();
         if (staged.terms != null) {
             log.terms = staged.terms;
         } else {
@@ -233,7 +235,7 @@ final class GroupIndex {
         log.vote = staged.vote;
         log.commit = staged.commit;
         log.writeId = staged.writeId;
-        while (log.blockCount() > 0 && log.end(0) <= log.terms.firstIndex()) {
+        while (mayFreeBlocks && log.blockCount() > 0 && log.end(0) <= log.terms.firstIndex()) {
             markBlockDead(log, 0, chunks);
             log.dropFirst();
         }

@@ -1,7 +1,7 @@
 package io.flotilla.example.benchmark;
 
-import java.util.SplittableRandom;
 import io.flotilla.FlotillaException;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
@@ -91,7 +91,8 @@ final class OpenLoad {
         boolean isMixedRead = readPercent > 0 && random.nextInt(100) < readPercent;
         int replica = isMixedRead ? random.nextInt(Target.REPLICAS) : Math.max(0, target.leader(group));
         outstanding.increment();
-        CompletableFuture<?> answer = reading || isMixedRead ? target.read(group, replica) : target.propose(group, replica, payload);
+        CompletableFuture<?> answer =
+                reading || isMixedRead ? target.read(group, replica) : target.propose(group, replica, payload);
         var unused = answer.handle((result, error) -> {
             if (readPercent > 0 && error == null) {
                 (isMixedRead ? mixedReads : mixedWrites).record(System.nanoTime() - dueNs);
