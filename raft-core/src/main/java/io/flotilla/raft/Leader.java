@@ -107,9 +107,14 @@ final class Leader extends Role {
         return hasNothingPending() && replication.isEveryoneUpToDate();
     }
 
-    /** Whether no membership change, transfer or read is in progress. */
+    /** See {@link MembershipChange#isBlocked}. */
+    boolean isChangeBlocked() {
+        return changing && change.isBlocked();
+    }
+
+    /** Whether no transfer or read is in progress, and no membership change that can advance. */
     boolean hasNothingPending() {
-        return !changing && raft().transferTarget() == 0 && pendingReadRound() == 0;
+        return (!changing || change.isBlocked()) && raft().transferTarget() == 0 && pendingReadRound() == 0;
     }
 
     @Override
@@ -128,7 +133,7 @@ final class Leader extends Role {
     }
 
     Support.Heartbeats heartbeats() {
-        return changing || raft().transferTarget() != 0 || !supported
+        return (changing && !change.isBlocked()) || raft().transferTarget() != 0 || !supported
                 ? Support.Heartbeats.REGULAR
                 : Supporters.heartbeats(replication, raft().replicas());
     }

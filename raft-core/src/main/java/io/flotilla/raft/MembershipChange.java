@@ -265,6 +265,36 @@ final class MembershipChange {
     }
 
     /**
+     * Whether the change waits for members that do not answer, so that {@link #canEnterJoint} is false whatever the
+     * others do. The group then needs no more heartbeats than one without a change. Any answer ends that.
+     */
+    boolean isBlocked() {
+        Membership now = raft.membership();
+        if (now.isJoint() || !canAdvance(now)) {
+            return false;
+        }
+        int voters = 0;
+        int present = 0;
+        for (Map.Entry<Long, Member> entry : now.members().entrySet()) {
+            if (willVote(entry.getValue())) {
+                boolean absent = isAbsent(replication.progress(entry.getKey()));
+                if (absent && entry.getValue().role() == MemberRole.LEARNER) {
+                    return true;
+                }
+                voters++;
+                present += absent ? 0 : 1;
+            }
+        }
+        return present < Quorum.majority(voters);
+    }
+
+    private static boolean isAbsent(@Nullable Progress progress) {
+        return progress != null
+                && progress.unansweredRounds() > 0
+                && (progress.liveness() == Support.Liveness.SILENT || progress.liveness() == Support.Liveness.LOST);
+    }
+
+    /**
      * Whether a member is caught up and has stored the required entry. That entry can commit without it, even
      * if it is the leader, so its disk may have stalled.
      */

@@ -94,6 +94,11 @@ public final class Support {
         }
     }
 
+    /** Whether this leader's membership change is committed so far, and waits for members that do not answer. */
+    public boolean isChangeBlocked() {
+        return raft.role() instanceof Leader leader && leader.isChangeBlocked();
+    }
+
     /** Whether a member has answered this leader in this term. */
     public boolean hasAnswered(long member) {
         Progress progress = progress(member);

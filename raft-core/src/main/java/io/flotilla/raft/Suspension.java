@@ -27,6 +27,16 @@ public final class Suspension {
      * down are left out if the rest is a quorum: when they return, they ask for pre-votes, which wakes the group.
      */
     public @Nullable List<Long> partners(LongPredicate isDown, long nowNs) {
+        return partners(isDown, member -> false, nowNs);
+    }
+
+    /**
+     * As {@link #partners(LongPredicate, long)}, for a leader that may wait for a member to join or to unblock a
+     * membership change.
+     *
+     * @param wakesOnReturn whether the engine wakes this leader when that member's host returns
+     */
+    public @Nullable List<Long> partners(LongPredicate isDown, LongPredicate wakesOnReturn, long nowNs) {
         if (!(raft.role() instanceof Leader leader) || !leader.hasNothingPending() || !isSettled()) {
             return null;
         }
@@ -38,8 +48,10 @@ public final class Suspension {
             if (progress == null) {
                 present[i] = true;
             } else if (isDown.test(progress.id()) || isUnresponsive(progress, nowNs)) {
-                if (progress.match() == 0 && !replicas.isVoter(i)) {
-                    return null; // a new learner exists only once it has received an invitation
+                // A new learner exists only once it has received an invitation, so it cannot wake its leader.
+                boolean isAwaited = (progress.match() == 0 && !replicas.isVoter(i)) || leader.isChangeBlocked();
+                if (isAwaited && !wakesOnReturn.test(progress.id())) {
+                    return null;
                 }
             } else if (progress.state() == Progress.State.REPLICATE
                     && !progress.isRestoring()

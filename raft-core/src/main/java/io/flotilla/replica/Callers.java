@@ -19,6 +19,11 @@ public final class Callers {
         return (requests == null || requests.isEmpty()) && !snapshots.hasCallers();
     }
 
+    /** Whether no caller needs the replica to stay awake. One that waits for an accepted membership change does not. */
+    boolean allowSleep() {
+        return (requests == null || requests.allowsSleep()) && !snapshots.hasCallers();
+    }
+
     /** Whether callers wait, but {@link #checkDeadlines} would have nothing to do. */
     public boolean areOnSchedule(long nowNs, long protocolNowNs) {
         return requests != null && requests.isOnSchedule(nowNs, protocolNowNs) && !snapshots.hasCallers();
@@ -39,9 +44,7 @@ public final class Callers {
 
     /** When the next check is due. Looks at every caller. */
     public long nextCheckNs(long nowNs, long protocolNowNs) {
-        if (snapshots.hasCallers()) {
-            return nowNs + PendingRequests.POLL_NS;
-        }
-        return requests == null ? Long.MAX_VALUE : requests.nextCheckNs(nowNs, protocolNowNs);
+        long next = snapshots.nextDeadlineNs();
+        return requests == null ? next : Math.min(next, requests.nextCheckNs(nowNs, protocolNowNs));
     }
 }

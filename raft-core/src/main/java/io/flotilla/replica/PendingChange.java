@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PendingChange {
     private static final long RETRY_NS = 200_000_000L;
+    private static final long MAX_RETRY_NS = 800_000_000L;
     /** How long a refused host gets to connect again, because it may have just started a joining replica. */
     private static final long REFUSAL_GRACE_NS = 3_000_000_000L;
 
@@ -43,6 +44,10 @@ final class PendingChange {
     private long sentForIndex = -1;
 
     private long sentNs;
+    /** The pause before the request is repeated. It doubles while the membership stays the same. */
+    private long retryNs;
+    /** See {@link #retryAtNs()}. */
+    private long retryAtNs = Long.MAX_VALUE;
     /** The refused host for which the call waits; null if there is none. */
     private @Nullable String refusedHost;
 
@@ -62,6 +67,11 @@ final class PendingChange {
         return accepted;
     }
 
+    /** When {@link #advance} has work although the log has not changed; {@code Long.MAX_VALUE} for never. */
+    long retryAtNs() {
+        return retryAtNs;
+    }
+
     /** Whether the group may have acted on the request. */
     boolean hasStarted() {
         return accepted || sentForIndex >= 0;
@@ -72,6 +82,7 @@ final class PendingChange {
      * reached.
      */
     boolean advance(long nowNs) {
+        retryAtNs = Long.MAX_VALUE;
         MembershipEntry committed = raft.committedMembership();
         Membership current = committed.membership();
         // Read before the stores, because an acceptance sets the new store first.
@@ -101,6 +112,7 @@ final class PendingChange {
         boolean removes = !target.keySet().containsAll(current.all().values());
         refusedHost = (included && !removes) || edit instanceof MembershipEdit.OneHost ? refused : null;
         if (refusedHost != null) {
+            retryAtNs = nowNs + RETRY_NS;
             return nowNs - refusedSinceNs >= REFUSAL_GRACE_NS && fail(refusedError(refusedHost));
         }
         if (included) {
@@ -111,9 +123,11 @@ final class PendingChange {
             return fail(new FlotillaException.Busy(replica.key()
                     + " the membership change was replaced by a later one; the members are " + current.all()));
         }
-        if (current.isJoint()
-                || committed.index() != raft.membershipIndex()
-                || (sentForIndex == committed.index() && nowNs - sentNs < RETRY_NS)) {
+        if (current.isJoint() || committed.index() != raft.membershipIndex()) {
+            return false;
+        }
+        if (sentForIndex == committed.index() && nowNs - sentNs < retryNs) {
+            retryAtNs = sentNs + retryNs;
             return false;
         }
         return send(committed, target, expected != MembershipEdit.ANY_INDEX, nowNs);
@@ -193,6 +207,8 @@ final class PendingChange {
         if (refusal != null) {
             return fail(refusal);
         }
+        retryNs = sentForIndex == committed.index() ? Math.min(2 * retryNs, MAX_RETRY_NS) : RETRY_NS;
+        retryAtNs = nowNs + retryNs;
         sentForIndex = committed.index();
         sentNs = nowNs;
         if (leads) {

@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The membership reads and changes that wait at one replica. Each first passes a {@link CommitBarrier}, so that it sees
  * every earlier change. Changes are then submitted in the order of their calls. Owned by the step worker.
+ *
+ * <p>The calls advance whenever the replica has had an input. A timer is needed only for a deadline, and to repeat a
+ * message that may be lost.
  */
 final class PendingChanges {
     private static final int MAX_CALLS = 1024;
@@ -33,6 +36,11 @@ final class PendingChanges {
     private final ReplicaServices services;
     private final List<Call> calls = new ArrayList<>(0);
 
+    /** The protocol time at which a call repeats a message; {@code Long.MAX_VALUE} for never. */
+    private long retryAtNs = Long.MAX_VALUE;
+    /** The commit index that the last {@link #advance} has seen; -1 if a read index has arrived since. */
+    private long seenCommitIndex;
+
     PendingChanges(Replica replica, PendingReads reads, ReplicaServices services) {
         this.replica = replica;
         this.reads = reads;
@@ -41,6 +49,37 @@ final class PendingChanges {
 
     boolean isEmpty() {
         return calls.isEmpty();
+    }
+
+    /** Whether every call is a change that the group has accepted, so that only a new entry can complete it. */
+    boolean areAllAccepted() {
+        for (int i = 0; i < calls.size(); i++) {
+            PendingChange change = calls.get(i).change;
+            if (change == null || !change.isAccepted()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** The time until {@link #advance} has work without another input; {@code Long.MAX_VALUE} for never. */
+    long retryInNs(long protocolNowNs) {
+        if (calls.isEmpty()) {
+            return Long.MAX_VALUE;
+        }
+        // A group with one voter answers and commits within the iteration of the request.
+        return seenCommitIndex != replica.raft().commitIndex()
+                ? 0
+                : retryAtNs == Long.MAX_VALUE ? retryAtNs : Math.max(0, retryAtNs - protocolNowNs);
+    }
+
+    /** {@code Long.MAX_VALUE} if no call waits. */
+    long nextDeadlineNs() {
+        long next = Long.MAX_VALUE;
+        for (int i = 0; i < calls.size(); i++) {
+            next = Math.min(next, calls.get(i).request.deadlineNs());
+        }
+        return next;
     }
 
     /**
@@ -61,6 +100,7 @@ final class PendingChanges {
     }
 
     void onReadIndex(long readId, long index) {
+        seenCommitIndex = -1;
         for (int i = 0; i < calls.size(); i++) {
             calls.get(i).barrier.onReadIndex(readId, index);
         }
@@ -68,6 +108,7 @@ final class PendingChanges {
 
     /** Advances all calls. {@code nowNs} is protocol time. */
     void advance(long nowNs) {
+        seenCommitIndex = replica.raft().commitIndex();
         boolean earlierChangeWaits = false;
         for (Iterator<Call> all = calls.iterator(); all.hasNext(); ) {
             Call call = all.next();
@@ -90,6 +131,11 @@ final class PendingChanges {
                 all.remove();
                 services.fail(call.request, sessionRefusal());
             }
+        }
+        retryAtNs = Long.MAX_VALUE;
+        for (Call call : calls) {
+            retryAtNs = Math.min(retryAtNs, call.barrier.retryAtNs(replica.raft()));
+            retryAtNs = call.change == null ? retryAtNs : Math.min(retryAtNs, call.change.retryAtNs());
         }
     }
 

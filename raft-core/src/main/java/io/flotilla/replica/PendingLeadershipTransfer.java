@@ -97,6 +97,11 @@ final class PendingLeadershipTransfer {
         services.fail(request, cause);
     }
 
+    /** The time until {@link #advance} gives up on its target; {@code Long.MAX_VALUE} once the transfer has begun. */
+    long startInNs(long nowNs) {
+        return started ? Long.MAX_VALUE : Math.max(0, startByNs - nowNs);
+    }
+
     long deadlineNs() {
         return request.deadlineNs();
     }

@@ -30,8 +30,8 @@ final class PendingRequests {
     /** A follower repeats its ReadIndex request after this long without a response. */
     private static final long READ_RETRY_NS = 300_000_000L;
 
-    /** The polling interval for requests that need periodic checks before their deadline. */
-    static final long POLL_NS = 20_000_000L;
+    /** The interval of the checks on reads that wait for a congested link, and on requests that user code handles. */
+    private static final long POLL_NS = 20_000_000L;
 
     /** The maximum number of reads that may wait at one replica. */
     private static final int MAX_WAITING_READS = 65_536;
@@ -100,6 +100,11 @@ final class PendingRequests {
         return proposals.isEmpty() && hasOnlyProposals();
     }
 
+    /** Whether no caller needs the replica to stay awake. */
+    boolean allowsSleep() {
+        return proposals.isEmpty() && !feed.hasCallers() && !hasReadsOrTransfer() && changes.areAllAccepted();
+    }
+
     /** Whether all callers wait for appended proposals that are not late. Those need no deadline check. */
     boolean isOnSchedule(long nowNs, long protocolNowNs) {
         return proposals.isOnSchedule(nowNs, protocolNowNs) && hasOnlyProposals();
@@ -112,10 +117,16 @@ final class PendingRequests {
 
     /** When a check is due for other reasons than a deadline; {@code Long.MAX_VALUE} for never. */
     long nextPollNs(long nowNs, long protocolNowNs) {
+        long inNs = changes.retryInNs(protocolNowNs);
+        inNs = transfer == null ? inNs : Math.min(inNs, transfer.startInNs(protocolNowNs));
+        return Math.min(inNs == Long.MAX_VALUE ? inNs : nowNs + inNs, nextQueueCheckNs(nowNs, protocolNowNs));
+    }
+
+    private long nextQueueCheckNs(long nowNs, long protocolNowNs) {
         if (proposals.isLingering() && !proposals.waiting().isEmpty()) {
             return nowNs + 1; // the next tick of the timer wheel
         }
-        if (!changes.isEmpty() || transfer != null || (readsAwaitTurn && reads.hasUnissued())) {
+        if (readsAwaitTurn && reads.hasUnissued()) {
             return nowNs + POLL_NS;
         }
         if (proposals.hasWaiting()) {
@@ -134,6 +145,7 @@ final class PendingRequests {
         }
         long next = Math.min(nextPollNs(nowNs, protocolNowNs), proposals.nextDeadlineNs(nowNs));
         next = Math.min(next, Math.min(reads.nextDeadlineNs(), indexedReads.nextDeadlineNs()));
+        next = Math.min(next, Math.min(changes.nextDeadlineNs(), transfer == null ? next : transfer.deadlineNs()));
         return Math.min(next, PendingReads.earliestDeadlineNs(awaitingReady));
     }
 
@@ -147,12 +159,15 @@ final class PendingRequests {
     }
 
     private boolean hasOtherRequests() {
+        return hasReadsOrTransfer() || !changes.isEmpty();
+    }
+
+    private boolean hasReadsOrTransfer() {
         return !reads.isEmpty()
                 || indexedReads.count() > 0
                 || !lookups.isEmpty()
                 || !awaitingReady.isEmpty()
-                || transfer != null
-                || !changes.isEmpty();
+                || transfer != null;
     }
 
     /** The number of reads that count against {@link #MAX_WAITING_READS}. */

@@ -759,12 +759,12 @@ public final class Replica extends Scheduled {
         return offers;
     }
 
-    /** Whether everything is applied, synced and compacted, and no caller waits, so that no timer is needed. */
+    /** Whether everything is applied, synced and compacted, and no caller needs the protocol's timers. */
     public boolean isIdle() {
         return failure == null
                 && !isInstalling()
                 && (clock == null || !clock.isBlocked())
-                && callers().isEmpty()
+                && callers().allowSleep()
                 && lag.isIdle(iterationNs)
                 && feed.isIdle(raft.lastIndex())
                 && snapshots.isIdle()

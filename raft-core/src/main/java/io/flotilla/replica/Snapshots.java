@@ -139,6 +139,12 @@ public final class Snapshots implements RetainedLog.Owner {
         return !callers.isEmpty() || (inProgress != null && !inProgress.callers.isEmpty());
     }
 
+    /** {@code Long.MAX_VALUE} if no caller waits. */
+    long nextDeadlineNs() {
+        long next = PendingReads.earliestDeadlineNs(callers);
+        return inProgress == null ? next : Math.min(next, PendingReads.earliestDeadlineNs(inProgress.callers));
+    }
+
     void checkDeadlines(long nowNs) {
         failLate(callers, nowNs, Outcome.NOT_APPLIED);
         if (inProgress != null) {

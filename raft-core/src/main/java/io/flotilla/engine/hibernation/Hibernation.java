@@ -54,6 +54,7 @@ public final class Hibernation implements ReplicaHooks {
     private final ElectionScheduler scheduler;
     private final LapseQueue lapses;
     private final IdleReplicas idle;
+    private final AwaitedHosts awaited;
     private long membersRetriedNs;
 
     /** @param seed a random number that distinguishes this worker from all others, and from its earlier runs */
@@ -80,7 +81,8 @@ public final class Hibernation implements ReplicaHooks {
         this.membersRetriedNs = timers.nowNs();
         this.scheduler = new ElectionScheduler(pacer, groups, timers, peers, pulses);
         this.lapses = new LapseQueue(groups, timers, agreements, 2 * limits.manyAwake(), this::applyLapse);
-        this.idle = new IdleReplicas(config.hibernation(), seed, scheduler, agreements, losses, outbound);
+        this.awaited = new AwaitedHosts(links, scheduler);
+        this.idle = new IdleReplicas(config.hibernation(), seed, scheduler, agreements, losses, awaited, outbound);
     }
 
     // ---- falling asleep ---------------------------------------------------------------------------------------------
@@ -218,6 +220,7 @@ public final class Hibernation implements ReplicaHooks {
             agreements.stopRelyingOnPulses(replica, lapse.heardNs());
         }
         groups.resume(replica);
+        awaited.onWoken(replica);
         String leaderHost = leaderHost(replica);
         if (replica.raft().support().reliesOnPulses()) {
             replica.sleep().awaitLeader();
@@ -357,6 +360,7 @@ public final class Hibernation implements ReplicaHooks {
             lapses.addTimeout(lapse);
         }
         losses.sendEchoes();
+        awaited.check();
     }
 
     /**

@@ -49,6 +49,7 @@ final class IdleReplicas {
     private final SupportAgreements agreements;
     private final LossDetector losses;
     private final ElectionPacer pacer;
+    private final AwaitedHosts awaited;
     private final Long2ObjectHashMap<Offer> offers = new Long2ObjectHashMap<>();
     private long nextOfferId;
 
@@ -58,7 +59,9 @@ final class IdleReplicas {
             ElectionScheduler scheduler,
             SupportAgreements agreements,
             LossDetector losses,
+            AwaitedHosts awaited,
             Outbound outbound) {
+        this.awaited = awaited;
         this.enabled = enabled;
         this.nextOfferId = firstOfferId;
         this.groups = scheduler.groups();
@@ -164,7 +167,10 @@ final class IdleReplicas {
         return isIdle(leader)
                 ? leader.raft()
                         .suspension()
-                        .partners(member -> !waits && pulses.isLost(leader.hostOf(member)), timers.protocolNowNs())
+                        .partners(
+                                member -> !waits && pulses.isLost(leader.hostOf(member)),
+                                member -> awaited.tryAwait(leader.hostOf(member)),
+                                timers.protocolNowNs())
                 : null;
     }
 

@@ -103,8 +103,8 @@ public final class SupportAgreements {
             } else if (support.hasAnswered(id)
                     && !paused
                     && !leader.raft().isTransferring()
-                    && leader.raft().isMembershipSettled()) {
-                // Offer only once the membership is settled: the commit of a membership change must notify the members
+                    && (leader.raft().isMembershipSettled() || support.isChangeBlocked())) {
+                // Offer only under a committed membership: the commit of a membership change must notify the members
                 // of the previous membership.
                 recordAgreement(leader, "");
                 send(leader, member.hostId(), Step.OFFER);

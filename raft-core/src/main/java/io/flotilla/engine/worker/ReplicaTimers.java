@@ -237,7 +237,7 @@ final class ReplicaTimers {
                 groups.runGuarded(replica, (r, now) -> r.callers().checkDeadlines(nowNs, now));
                 groups.touchIfPresent(replica);
             } else {
-                replica.callers().checkDeadlines(nowNs, protocolNowNs); // only callers of ready() wait here
+                replica.callers().checkDeadlines(nowNs, protocolNowNs); // for ready() and accepted changes
             }
         }
         replica.callersDueNs = replica.callers().nextCheckNs(nowNs, protocolNowNs);
