@@ -181,7 +181,7 @@ public final class NodeHost implements GroupCaller, AutoCloseable {
      */
     @Override
     public CompletableFuture<Session> openSession(long groupId, Duration timeout) {
-        return host.calls.openSession(groupId, timeout);
+        return host.sessions.openSession(groupId, timeout);
     }
 
     /**

@@ -20,6 +20,10 @@ public interface ManagedSessions {
      * Proposes a command, and retries it across leader changes until the deadline. It is applied at most once, and
      * exactly once if the call succeeds. Retries can reorder proposals that are in flight together.
      *
+     * <p>While the group's session opens, or has {@value io.flotilla.config.Limits#SESSION_WINDOW} proposals in its
+     * window, calls wait in their order. They fail with {@link io.flotilla.FlotillaException.Busy} only at the memory
+     * limit for proposals, or if the host is overloaded.
+     *
      * @return as {@link Session#propose(byte[], Duration)}. The outcome is {@code UNKNOWN} if the deadline passed, or
      *     the session expired, after an attempt that may have been applied. Calling this method again could then apply
      *     the command twice; use {@link #prepare} for commands that must be repeatable
@@ -29,7 +33,8 @@ public interface ManagedSessions {
     /**
      * As {@link #propose(long, byte[], Duration)}, for a caller that could send the command elsewhere. After {@code
      * leaderTimeout}, it retries only a command that may have been applied. Any other fails with the outcome {@code
-     * NOT_APPLIED} when its current attempt ends. The default implementation ignores {@code leaderTimeout}.
+     * NOT_APPLIED} when its current attempt ends. A command that waits for the session's window waits on while the
+     * window moves. The default implementation ignores {@code leaderTimeout}.
      *
      * @since 0.8
      */

@@ -490,6 +490,10 @@ public final class Engine {
     }
 
     /** The memory budget for the proposals of all groups. */
+    public InternalLimits limits() {
+        return context.limits();
+    }
+
     public RequestMemory memory() {
         return memory;
     }

@@ -24,6 +24,7 @@ public final class RequestMemory {
     private final ResultBudget incomingResults;
     private final Clock clock;
     private final ProposalLimit hostCalls;
+    private final ProposalLimit waitingCalls;
     private final AtomicLong stalledBytes = new AtomicLong();
     private final Map<Long, ProposalLimit> remoteGroups = new ConcurrentSkipListMap<>();
     /** The number of remote groups to add before the unused ones are removed. Guarded by {@code this}. */
@@ -36,6 +37,7 @@ public final class RequestMemory {
         this.incomingResults = new ResultBudget(limitBytes);
         this.clock = clock;
         this.hostCalls = new ProposalLimit(MAX_REMOTE_BYTES, budget);
+        this.waitingCalls = new ProposalLimit(limitBytes / 4, budget);
     }
 
     public MemoryBudget budget() {
@@ -55,6 +57,11 @@ public final class RequestMemory {
     /** The limit for host calls, and for administrative calls to a group that is at its own limit. */
     public MemoryLimit hostCalls() {
         return hostCalls;
+    }
+
+    /** The limit for the administrative calls that wait for their turn: a quarter of the budget. */
+    public MemoryLimit waitingCalls() {
+        return waitingCalls;
     }
 
     /** The limit of a group that has no replica on this host. */

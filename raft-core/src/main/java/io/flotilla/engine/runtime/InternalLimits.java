@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param maxMessageBytes replaces {@link Limits#MAX_MESSAGE_BYTES}
  * @param maxSessions replaces {@link Limits#MAX_SESSIONS}
  * @param pacedRounds the limit, per step worker, on each of: the paced heartbeat rounds in one interval, the leadership
- *     transfers in progress, and the elections in progress for which callers wait
+ *     transfers in progress, and the elections in progress for which callers wait. Per host, it also limits the paced
+ *     calls of each kind
  * @param groupsInProgress how many groups of a step worker may work on requests at the same time
  * @param manyAwake if a step worker has more awake replicas than this, it maintains them less often and runs them in
  *     batches

@@ -32,7 +32,7 @@ final class ClientSession implements Session {
     private final long groupId;
     private final long id;
     private final long token;
-    /** Guards {@link #states}, {@link #lowest} and {@link #next}. */
+    /** Guards {@link #states}, {@link #lowest}, {@link #next} and {@link #queue}. */
     private final Object lock = new Object();
     /**
      * A ring with the state of each sequence number in {@code [lowest, next)}. Its length is a power of two. It starts
@@ -42,6 +42,9 @@ final class ClientSession implements Session {
 
     private long lowest = 1;
     private long next = 1;
+    /** Serves the calls that wait for this session in a {@link SessionPool}; null while there are none. */
+    private @Nullable Runnable queue;
+
     private volatile boolean closed;
 
     ClientSession(RequestPort requests, long groupId, long id, long token) {
@@ -60,7 +63,7 @@ final class ClientSession implements Session {
     public CompletableFuture<ProposalResult> propose(byte[] payload, Duration timeout) {
         long timeoutNs = Request.timeoutNs(timeout);
         try {
-            return send(newProposal(payload), timeoutNs);
+            return send(proposalOf(requireEntry(payload, IN_FLIGHT), false), timeoutNs);
         } catch (FlotillaException e) {
             return requests.metrics().countRefusal(HostMetrics.Operation.PROPOSAL, e);
         }
@@ -68,7 +71,7 @@ final class ClientSession implements Session {
 
     @Override
     public SessionCommand prepare(byte[] payload) {
-        byte[] entry = newEntry(payload, REPEATABLE);
+        byte[] entry = requireEntry(payload, REPEATABLE);
         return SessionCommand.fromBytes(ByteBuffer.allocate(Long.BYTES + entry.length)
                 .putLong(groupId)
                 .put(entry)
@@ -102,7 +105,16 @@ final class ClientSession implements Session {
                 result -> null);
     }
 
-    private byte[] newEntry(byte[] payload, byte state) {
+    private byte[] requireEntry(byte[] payload, byte state) {
+        byte[] entry = tryNewEntry(payload, state, true);
+        if (entry == null) {
+            throw new FlotillaException.Busy("session " + id + " of group " + groupId + " has reached its window of "
+                    + Limits.SESSION_WINDOW + " proposals; wait for the oldest");
+        }
+        return entry;
+    }
+
+    private byte @Nullable [] tryNewEntry(byte[] payload, byte state, boolean isNext) {
         if (payload.length > requests.limits().maxSessionBytes()) {
             throw MessageLimits.tooBig(payload.length, requests.limits().maxSessionBytes());
         }
@@ -115,15 +127,8 @@ final class ClientSession implements Session {
                 ? requests.copyLarge(groupId, payload.length, () -> encode(payload))
                 : encode(payload);
         synchronized (lock) {
-            if (next - lowest == Limits.SESSION_WINDOW && states[slot(lowest)] == REPEATABLE) {
-                lowest++;
-            }
-            while (lowest < next && states[slot(lowest)] == DONE) {
-                lowest++;
-            }
-            if (next - lowest == Limits.SESSION_WINDOW) {
-                throw new FlotillaException.Busy("session " + id + " of group " + groupId
-                        + " has reached its window of " + Limits.SESSION_WINDOW + " proposals; wait for the oldest");
+            if ((queue != null && !isNext) || !advanceWindow()) {
+                return null;
             }
             if (next - lowest == states.length) {
                 growRing();
@@ -132,6 +137,31 @@ final class ClientSession implements Session {
             SessionEntry.putSequence(entry, next++, lowest);
         }
         return entry;
+    }
+
+    /** Moves the start of the window past the commands that have ended. Returns whether another one fits. */
+    private boolean advanceWindow() {
+        if (next - lowest == Limits.SESSION_WINDOW && states[slot(lowest)] == REPEATABLE) {
+            lowest++;
+        }
+        while (lowest < next && states[slot(lowest)] == DONE) {
+            lowest++;
+        }
+        return next - lowest < Limits.SESSION_WINDOW;
+    }
+
+    /** Whether the window has room for another command. */
+    boolean hasRoom() {
+        synchronized (lock) {
+            return next - lowest < Limits.SESSION_WINDOW || states[slot(lowest)] != IN_FLIGHT;
+        }
+    }
+
+    /** Reserves the window for the calls in a queue, and runs {@code serve} when one may fit. Null ends that. */
+    void setQueue(@Nullable Runnable serve) {
+        synchronized (lock) {
+            queue = serve;
+        }
     }
 
     private byte[] encode(byte[] payload) {
@@ -149,10 +179,15 @@ final class ClientSession implements Session {
 
     /**
      * Gives a copy of the payload its sequence number. The caller must start the proposal. Throws as {@link #prepare}
-     * does.
+     * does, except for a full window.
+     *
+     * @param isNext whether the call comes from the head of the queue
+     * @return null if the call must wait, because the window is full or earlier calls wait
      */
-    SessionProposal newProposal(byte[] payload) {
-        return proposalOf(newEntry(payload, IN_FLIGHT), false);
+    @Nullable
+    SessionProposal tryNewProposal(byte[] payload, boolean isNext) {
+        byte[] entry = tryNewEntry(payload, IN_FLIGHT, isNext);
+        return entry == null ? null : proposalOf(entry, false);
     }
 
     private SessionProposal proposalOf(byte[] entry, boolean prepared) {
@@ -162,10 +197,10 @@ final class ClientSession implements Session {
         return new SessionProposal(requests, groupId, entry, effect) {
             @Override
             void beforeAnswer(@Nullable Throwable failure) {
-                setState(sequence, prepared && failure != null ? REPEATABLE : DONE);
                 if (!prepared && failure instanceof FlotillaException.SessionExpired) {
                     closed = true;
                 }
+                setState(sequence, prepared && failure != null ? REPEATABLE : DONE);
             }
         };
     }
@@ -176,10 +211,15 @@ final class ClientSession implements Session {
     }
 
     private void setState(long sequence, byte state) {
+        Runnable serve;
         synchronized (lock) {
             if (sequence >= lowest && sequence < next) {
                 states[slot(sequence)] = state;
             }
+            serve = sequence == lowest ? queue : null;
+        }
+        if (serve != null) {
+            serve.run();
         }
     }
 

@@ -4,6 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.HostMetrics;
 import io.flotilla.ProposalResult;
 import io.flotilla.client.ManagedSessions;
+import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
 import io.flotilla.request.CallerFuture;
 import io.flotilla.request.Futures;
@@ -15,7 +16,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Proposes commands through the sessions that a host or a client shares between its callers. Thread safe. */
 public final class HostSessions implements ManagedSessions {
+    /** Short, because the first write of a healthy group waits behind the sessions of groups without a quorum. */
+    private static final Duration OPENING_SLOT = Duration.ofMillis(250);
+
     private final RequestPort requests;
+    private final SessionOpener opener;
     private final SessionPool forProposals;
     /**
      * Prepared commands have their own sessions, so that other proposals do not push them out of the window of sequence
@@ -27,13 +32,16 @@ public final class HostSessions implements ManagedSessions {
 
     public HostSessions(RequestPort requests, SessionOpener calls) {
         this.requests = requests;
-        this.forProposals = new SessionPool(requests, calls);
-        this.forPrepared = new SessionPool(requests, calls);
+        CallPacer pacer = new CallPacer(requests, "openings of sessions", OPENING_SLOT);
+        this.opener = (groupId, timeout) -> pacer.run(groupId, timeout, left -> calls.openSession(groupId, left));
+        this.forProposals = new SessionPool(requests, opener, pacer::describeQueue);
+        this.forPrepared = new SessionPool(requests, opener, pacer::describeQueue);
         this.usesReserve = false;
     }
 
     private HostSessions(HostSessions shared) {
         this.requests = shared.requests;
+        this.opener = shared.opener;
         this.forProposals = shared.forProposals;
         this.forPrepared = shared.forPrepared;
         this.usesReserve = true;
@@ -58,7 +66,7 @@ public final class HostSessions implements ManagedSessions {
         long nowNs = requests.nowNs();
         long timeoutNs = Request.timeoutNs(timeout);
         long reservedNs = Math.max(0, timeoutNs - Request.timeoutNs(leaderTimeout));
-        ManagedProposal proposal = new ManagedProposal(groupId, nowNs + timeoutNs, reservedNs);
+        ManagedProposal proposal = new ManagedProposal(groupId, nowNs, nowNs + timeoutNs, reservedNs);
         requests.metrics().countWhenDone(HostMetrics.Operation.PROPOSAL, proposal);
         proposal.submit(payload, nowNs);
         return proposal;
@@ -77,6 +85,11 @@ public final class HostSessions implements ManagedSessions {
     @Override
     public CompletableFuture<@Nullable Void> open(long groupId, Duration timeout) {
         return Futures.map(forProposals.get(groupId, 0, deadlineNs(timeout)), session -> null);
+    }
+
+    /** Opens a session that belongs to the caller. */
+    public CompletableFuture<Session> openSession(long groupId, Duration timeout) {
+        return opener.openSession(groupId, timeout);
     }
 
     /** Proposes or repeats a command that was prepared on any host. */
@@ -128,74 +141,106 @@ public final class HostSessions implements ManagedSessions {
      */
     private final class ManagedProposal extends CallerFuture<ProposalResult> {
         private final long groupId;
+        private final long startNs;
         private final long deadlineNs;
         /** The last part of the timeout, which only serves to learn an unknown outcome. */
         private final long reservedNs;
 
         private volatile @Nullable SessionProposal current;
 
-        ManagedProposal(long groupId, long deadlineNs, long reservedNs) {
+        ManagedProposal(long groupId, long startNs, long deadlineNs, long reservedNs) {
             this.groupId = groupId;
+            this.startNs = startNs;
             this.deadlineNs = deadlineNs;
             this.reservedNs = reservedNs;
         }
 
         /** Proposes the command in the group's shared session. Does not retain {@code payload}. */
         void submit(byte[] payload, long nowNs) {
-            ClientSession open = forProposals.find(groupId);
-            if (open != null) {
-                send(open, payload, nowNs);
-                return;
-            }
-            byte[] copy;
-            try {
-                copy = requests.copyOf(groupId, payload);
-            } catch (FlotillaException e) {
-                completeExceptionally(e);
-                return;
-            }
-            var unused = forProposals
-                    .getInOrder(groupId, copy.length, deadlineNs - reservedNs)
-                    .whenComplete((session, failure) -> {
-                        if (failure == null) {
-                            send(session, copy, requests.nowNs());
-                        } else {
-                            completeExceptionally(Futures.toFlotillaException(failure));
-                        }
-                    });
-        }
-
-        private void send(ClientSession session, byte[] payload, long nowNs) {
             if (isDone()) {
                 return;
             }
+            ClientSession open = forProposals.find(groupId);
             SessionProposal proposal;
             try {
-                proposal = session.newProposal(payload);
-            } catch (FlotillaException.SessionExpired e) {
-                submit(payload, nowNs); // another caller has just found the session expired
-                return;
+                proposal = open == null ? null : tryNewProposal(open, payload, false);
+                if (open == null || proposal == null) {
+                    await(requests.copyOf(groupId, payload));
+                    return;
+                }
             } catch (FlotillaException e) {
                 completeExceptionally(e);
                 return;
             }
-            proposal.reserveForUnknownOutcome(reservedNs);
-            proposal.setUsesReserve(usesReserve);
-            current = proposal;
-            proposal.observe((result, failure) -> {
-                current = null;
-                if (endsSession(failure)) {
-                    forProposals.discard(groupId, session.id());
+            proposal.observe((result, failure) -> onEnded(open, proposal, result, failure));
+            var unused = proposal.start(deadlineNs - nowNs, nowNs);
+        }
+
+        private void await(byte[] payload) {
+            var timeout = new SessionPool.Timeout(startNs, deadlineNs, reservedNs);
+            forProposals.await(groupId, payload.length, timeout, new SessionPool.User() {
+                @Override
+                public Runnable use(ClientSession session) {
+                    return sendInTurn(session, payload);
                 }
-                if (failure == null) {
-                    complete(result);
-                } else if (failure instanceof FlotillaException.SessionExpired && !proposal.mayHaveRunEarlier()) {
-                    submit(proposal.command(), requests.nowNs());
-                } else {
+
+                @Override
+                public void fail(FlotillaException failure) {
                     completeExceptionally(failure);
                 }
             });
-            var unused = proposal.start(deadlineNs - nowNs, nowNs);
+        }
+
+        /** See {@link SessionPool.User#use}. */
+        private Runnable sendInTurn(ClientSession session, byte[] payload) {
+            SessionProposal proposal;
+            try {
+                proposal = isDone() ? null : tryNewProposal(session, payload, true);
+            } catch (FlotillaException e) {
+                return () -> completeExceptionally(e);
+            }
+            long nowNs = requests.nowNs();
+            if (proposal == null) {
+                return () -> submit(payload, nowNs);
+            }
+            CompletableFuture<ProposalResult> sent = proposal.start(deadlineNs - nowNs, nowNs);
+            return () -> {
+                var unused = sent.whenComplete((result, failure) -> onEnded(session, proposal, result, failure));
+            };
+        }
+
+        /** Returns null if the command must wait, for room in the window or for another session. */
+        private @Nullable SessionProposal tryNewProposal(ClientSession session, byte[] payload, boolean isNext) {
+            SessionProposal proposal;
+            try {
+                proposal = session.tryNewProposal(payload, isNext);
+            } catch (FlotillaException.SessionExpired e) {
+                return null; // another caller has just found the session expired
+            }
+            if (proposal != null) {
+                proposal.reserveForUnknownOutcome(reservedNs);
+                proposal.setUsesReserve(usesReserve);
+                current = proposal;
+            }
+            return proposal;
+        }
+
+        private void onEnded(
+                ClientSession session,
+                SessionProposal proposal,
+                @Nullable ProposalResult result,
+                @Nullable Throwable failure) {
+            current = null;
+            if (endsSession(failure)) {
+                forProposals.discard(groupId, session.id());
+            }
+            if (failure == null) {
+                complete(result);
+            } else if (failure instanceof FlotillaException.SessionExpired && !proposal.mayHaveRunEarlier()) {
+                submit(proposal.command(), requests.nowNs());
+            } else {
+                completeExceptionally(failure);
+            }
         }
 
         /** Cancels the future and ends the retries. An attempt that was already sent may still be applied. */

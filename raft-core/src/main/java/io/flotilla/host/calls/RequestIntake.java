@@ -151,6 +151,16 @@ public final class RequestIntake implements RequestPort {
         return handle == null ? engine.memory().remoteGroup(groupId) : handle.limit();
     }
 
+    @Override
+    public MemoryLimit waitingCalls() {
+        return engine.memory().waitingCalls();
+    }
+
+    @Override
+    public int maxPacedCalls() {
+        return engine.limits().pacedRounds();
+    }
+
     private void enqueue(Request request) {
         if (!engine.workers().of(request.groupId()).offer(request)) {
             request.reject(Inbox.queueFullError());

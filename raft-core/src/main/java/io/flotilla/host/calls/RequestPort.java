@@ -28,6 +28,12 @@ public interface RequestPort {
     /** The memory limit that proposals to this group count against. */
     MemoryLimit limitOf(long groupId);
 
+    /** The memory limit of the calls that wait in a {@link CallPacer}. */
+    MemoryLimit waitingCalls();
+
+    /** How many calls a {@link CallPacer} runs at once. */
+    int maxPacedCalls();
+
     /** The error for {@code bytes} that do not fit in {@link #limitOf}. */
     FlotillaException busyError(long groupId, long bytes);
 

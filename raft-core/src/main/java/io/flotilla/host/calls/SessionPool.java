@@ -7,28 +7,25 @@ import io.flotilla.engine.routing.RoutingErrors;
 import io.flotilla.request.CallerFuture;
 import io.flotilla.request.Futures;
 import io.flotilla.request.MemoryLimit;
-import io.flotilla.request.RoutedRequest;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One shared session per group, opened on first use. Concurrent callers share one attempt to open the session, each
- * until its own deadline. Thread safe; no future is completed under a lock.
+ * One shared session per group, opened on first use. Callers wait in one queue per group while the session opens or its
+ * window is full, each until its own deadline. Thread safe; no future is completed under a lock.
  */
 final class SessionPool {
-    /**
-     * A waiter checks its deadline at least this often, so that its timer ends soon after the waiter gets its session.
-     */
-    private static final long CHECK_NS = 250_000_000L;
     /** An attempt to open a session may time out this long before its deadline. */
     private static final long EARLY_NS = 50_000_000L;
     /** The minimum timeout for opening a session, so that callers with short timeouts eventually get a session. */
@@ -39,28 +36,86 @@ final class SessionPool {
      * limit.
      */
     private static final long OPENING_BYTES = 512;
+    /** The memory of a waiter's own objects. It exceeds that of its proposal, which therefore fits in its place. */
+    private static final long WAITER_BYTES = 256;
 
-    private static final class Waiter extends CallerFuture<ClientSession> {
-        final long deadlineNs;
+    /** A call that needs a session. Exactly one of the methods is called, once. */
+    interface User {
+        /**
+         * Uses the session, whose window has room. No later caller of the group gets it until this method returns.
+         *
+         * @return the remaining work, which may run the application's callbacks
+         */
+        Runnable use(ClientSession session);
+
+        /** @param failure has the outcome {@code NOT_APPLIED} */
+        void fail(FlotillaException failure);
+    }
+
+    /**
+     * How long a call waits.
+     *
+     * @param reservedNs the last part of the timeout, in which the call waits only while its queue moves
+     */
+    record Timeout(long startNs, long deadlineNs, long reservedNs) {
+        /** When the call fails, if its queue does not move after {@code movedNs}. */
+        long dueNs(long movedNs) {
+            return deadlineNs - Math.max(0, reservedNs - Math.max(0, movedNs - startNs));
+        }
+    }
+
+    private static final class Waiter {
+        final long groupId;
+        final User user;
+        final Timeout timeout;
         final MemoryLimit limit;
-        final boolean inOrder;
+        final long bytes;
+        long number;
+        long dueNs;
 
-        Waiter(long deadlineNs, MemoryLimit limit, boolean inOrder) {
-            this.inOrder = inOrder;
+        Waiter(long groupId, User user, Timeout timeout, MemoryLimit limit, long bytes) {
+            this.groupId = groupId;
+            this.user = user;
+            this.timeout = timeout;
             this.limit = limit;
-            this.deadlineNs = deadlineNs;
+            this.bytes = bytes;
+            this.dueNs = timeout.dueNs(timeout.startNs);
+        }
+    }
+
+    /** The waiters of one group, in order of arrival. */
+    private static final class Queue {
+        final long groupId;
+        final Set<Waiter> waiters = new LinkedHashSet<>();
+        /** Whether the session is being opened, or a waiter is using it. */
+        boolean busy;
+        /** When a waiter last got the session; null if none has. */
+        @Nullable
+        Long movedNs;
+
+        Queue(long groupId) {
+            this.groupId = groupId;
         }
     }
 
     private final RequestPort requests;
     private final SessionOpener calls;
+    private final Supplier<String> openingQueue;
+    private final Alarm alarm;
     private final Map<Long, ClientSession> sessions = new ConcurrentHashMap<>();
-    /** The waiters of each group whose session is being opened, in order of arrival. Guarded by {@code this}. */
-    private final Map<Long, Set<Waiter>> opening = new TreeMap<>();
 
-    SessionPool(RequestPort requests, SessionOpener calls) {
+    // These three are guarded by this, as are the queues and the waiters.
+    private final Map<Long, Queue> queues = new TreeMap<>();
+    private final TreeSet<Waiter> byDueTime = new TreeSet<>(
+            Comparator.<Waiter>comparingLong(waiter -> waiter.dueNs).thenComparingLong(waiter -> waiter.number));
+    private long lastNumber;
+
+    /** @param openingQueue as {@link CallPacer#describeQueue}, for the calls of {@code calls} */
+    SessionPool(RequestPort requests, SessionOpener calls, Supplier<String> openingQueue) {
         this.requests = requests;
         this.calls = calls;
+        this.openingQueue = openingQueue;
+        this.alarm = new Alarm(requests, this::onAlarm);
     }
 
     /** Returns the group's session; null if none is open. */
@@ -91,151 +146,227 @@ final class SessionPool {
      * @param payloadBytes the memory that the caller holds meanwhile, which counts against the limit for proposals
      */
     CompletableFuture<ClientSession> get(long groupId, int payloadBytes, long deadlineNs) {
-        return await(groupId, payloadBytes, deadlineNs, false);
-    }
+        long nowNs = requests.nowNs();
+        ClientSession open = find(groupId);
+        if (open != null && requests.refusal(deadlineNs - nowNs) == null) {
+            return CompletableFuture.completedFuture(open);
+        }
+        CompletableFuture<ClientSession> result = new CallerFuture<>();
+        await(groupId, payloadBytes, new Timeout(nowNs, deadlineNs, 0), new User() {
+            @Override
+            public Runnable use(ClientSession session) {
+                return () -> result.complete(session);
+            }
 
-    /** As {@link #get}, and no later caller gets the session before this one's callback has returned. */
-    CompletableFuture<ClientSession> getInOrder(long groupId, int payloadBytes, long deadlineNs) {
-        return await(groupId, payloadBytes, deadlineNs, true);
-    }
-
-    private CompletableFuture<ClientSession> await(long groupId, int payloadBytes, long deadlineNs, boolean inOrder) {
-        FlotillaException refusal = requests.refusal(deadlineNs - requests.nowNs());
-        if (refusal != null) {
-            return CompletableFuture.failedFuture(refusal);
-        }
-        ClientSession session = find(groupId);
-        if (session != null) {
-            return CompletableFuture.completedFuture(session);
-        }
-        MemoryLimit limit = requests.limitOf(groupId);
-        long weight = (long) payloadBytes + RoutedRequest.OVERHEAD_BYTES;
-        if (!limit.tryAcquire(weight + OPENING_BYTES)) {
-            return CompletableFuture.failedFuture(
-                    new FlotillaException.Busy("the proposals that wait for a session of group " + groupId
-                            + " have reached the memory limit; back off"));
-        }
-        limit.release(OPENING_BYTES);
-        Waiter waiter = new Waiter(deadlineNs, limit, inOrder);
-        CompletableFuture<ClientSession> result = waiter.whenComplete((opened, failure) -> limit.release(weight));
-        enqueue(groupId, waiter);
-        watchDeadline(groupId, waiter);
+            @Override
+            public void fail(FlotillaException failure) {
+                result.completeExceptionally(failure);
+            }
+        });
         return result;
     }
 
-    private void enqueue(long groupId, Waiter waiter) {
-        ClientSession session;
-        boolean first;
-        synchronized (this) {
-            session = find(groupId);
-            first = !opening.containsKey(groupId);
-            if (session == null) {
-                opening.computeIfAbsent(groupId, id -> new LinkedHashSet<>()).add(waiter);
-            }
+    /** Queues a call behind the group's earlier ones. {@code payloadBytes} is as for {@link #get}. */
+    void await(long groupId, int payloadBytes, Timeout timeout, User user) {
+        MemoryLimit limit = requests.limitOf(groupId);
+        Waiter waiter = new Waiter(groupId, user, timeout, limit, payloadBytes + WAITER_BYTES);
+        long dueNs = waiter.dueNs;
+        FlotillaException refusal = requests.refusal(dueNs - requests.nowNs());
+        if (refusal != null) {
+            user.fail(refusal);
+            return;
         }
+        if (!limit.tryAcquire(waiter.bytes + OPENING_BYTES)) {
+            user.fail(new FlotillaException.Busy("the proposals that wait for a session of group " + groupId
+                    + " have reached the memory limit; back off"));
+            return;
+        }
+        limit.release(OPENING_BYTES);
+        Queue created = enqueue(waiter);
+        if (created != null) {
+            serve(created);
+        }
+        alarm.ringBy(dueNs);
+    }
+
+    /** Returns the group's queue if it is new; otherwise null. */
+    private synchronized @Nullable Queue enqueue(Waiter waiter) {
+        boolean isNew = !queues.containsKey(waiter.groupId);
+        Queue queue = queues.computeIfAbsent(waiter.groupId, Queue::new);
+        waiter.number = ++lastNumber;
+        queue.waiters.add(waiter);
+        byDueTime.add(waiter);
+        if (isNew) {
+            holdSession(queue);
+        }
+        return isNew ? queue : null;
+    }
+
+    /** Keeps new calls from passing the queue, and lets each proposal that ends serve it. */
+    private void holdSession(Queue queue) {
+        ClientSession session = sessions.get(queue.groupId);
         if (session != null) {
-            waiter.complete(session);
-        } else if (first) {
-            open(groupId, waiter.deadlineNs);
+            session.setQueue(() -> serve(queue));
         }
     }
 
-    private void open(long groupId, long wantedDeadlineNs) {
+    private void dequeue(Queue queue, Waiter waiter) {
+        queue.waiters.remove(waiter);
+        byDueTime.remove(waiter);
+        waiter.limit.release(waiter.bytes);
+    }
+
+    /** Ends after a full window, because callers could keep this thread here for ever. */
+    private void serve(Queue queue) {
+        for (int served = 0; served <= Limits.SESSION_WINDOW; served++) {
+            Runnable step = nextStep(queue);
+            if (step == null) {
+                return;
+            }
+            step.run();
+        }
+        alarm.ringBy(requests.nowNs());
+    }
+
+    /** What moves the queue now; null if it has to wait, or has ended. */
+    private synchronized @Nullable Runnable nextStep(Queue queue) {
+        if (queue.busy) {
+            return null;
+        }
+        ClientSession session = find(queue.groupId);
+        if (queue.waiters.isEmpty()) {
+            if (queues.remove(queue.groupId, queue) && session != null) {
+                session.setQueue(null);
+            }
+            return null;
+        }
+        if (session == null) {
+            long latestNs =
+                    queue.waiters.stream().mapToLong(each -> each.dueNs).max().orElseThrow();
+            queue.busy = true;
+            return () -> open(queue, latestNs);
+        }
+        if (!session.hasRoom()) {
+            return null;
+        }
+        Waiter first = queue.waiters.iterator().next();
+        dequeue(queue, first);
+        queue.busy = true;
+        queue.movedNs = requests.nowNs();
+        return () -> use(queue, first.user, session);
+    }
+
+    private void use(Queue queue, User user, ClientSession session) {
+        Runnable rest;
+        try {
+            rest = user.use(session);
+        } finally {
+            endStep(queue, null);
+        }
+        rest.run();
+    }
+
+    private synchronized void endStep(Queue queue, @Nullable ClientSession opened) {
+        queue.busy = false;
+        if (opened != null) {
+            opened.setQueue(() -> serve(queue));
+            sessions.put(queue.groupId, opened);
+        }
+    }
+
+    /** After a timeout, it tries again if callers that arrived later are still waiting. */
+    private void open(Queue queue, long wantedDeadlineNs) {
         long nowNs = requests.nowNs();
         long timeoutNs = Math.max(MIN_OPEN_NS, wantedDeadlineNs - nowNs);
-        var unused = calls.openSession(groupId, Duration.ofNanos(timeoutNs)).whenComplete((opened, cause) -> {
-            if (cause == null) {
-                onOpened(groupId, (ClientSession) opened);
-            } else if (nowNs + timeoutNs - requests.nowNs() <= EARLY_NS) {
-                reopenIfAwaited(groupId);
-            } else {
-                FlotillaException failure = notApplied(groupId, Futures.toFlotillaException(cause));
-                takeWaiters(groupId, null).forEach(waiter -> waiter.completeExceptionally(failure));
-            }
-        });
+        var unused = calls.openSession(queue.groupId, Duration.ofNanos(timeoutNs))
+                .whenComplete((opened, cause) -> {
+                    boolean failed = cause != null && nowNs + timeoutNs - requests.nowNs() > EARLY_NS;
+                    List<Waiter> waiters = failed ? takeAll(queue) : List.of();
+                    endStep(queue, (ClientSession) opened);
+                    serve(queue);
+                    if (cause != null) {
+                        FlotillaException failure = notApplied(queue.groupId, Futures.toFlotillaException(cause));
+                        waiters.forEach(waiter -> waiter.user.fail(failure));
+                    }
+                });
     }
 
-    /**
-     * Serves the waiting proposals before {@link #find} returns the session, so that none is overtaken. That ends
-     * after a full window, because callers could keep this thread here for ever.
-     */
-    private void onOpened(long groupId, ClientSession session) {
-        int served = 0;
-        for (boolean last = false; !last; ) {
-            List<Waiter> next;
-            synchronized (this) {
-                Set<Waiter> waiters = Objects.requireNonNull(opening.get(groupId));
-                next = waiters.stream().filter(waiter -> waiter.inOrder).toList();
-                last = next.isEmpty() || served > Limits.SESSION_WINDOW;
-                if (last) {
-                    next = List.copyOf(takeWaiters(groupId, session));
-                } else {
-                    next.forEach(waiters::remove);
-                }
+    private synchronized List<Waiter> takeAll(Queue queue) {
+        List<Waiter> all = List.copyOf(queue.waiters);
+        all.forEach(waiter -> dequeue(queue, waiter));
+        return all;
+    }
+
+    private void onAlarm(@Nullable FlotillaException refusal) {
+        if (refusal == null) {
+            for (Waiter late = takeLate(); late != null; late = takeLate()) {
+                armAlarm(); // the caller's callback may never return
+                late.user.fail(timeoutError(late.groupId));
             }
-            served += next.size();
-            next.forEach(waiter -> waiter.complete(session));
+            armAlarm();
+        }
+        for (Queue queue : allQueues()) {
+            if (refusal != null) {
+                takeAll(queue).forEach(waiter -> waiter.user.fail(notApplied(queue.groupId, refusal)));
+            }
+            for (Waiter shed = takeIfStalled(queue); shed != null; shed = takeIfStalled(queue)) {
+                shed.user.fail(RoutingErrors.stalled(queue.groupId));
+            }
+            serve(queue);
         }
     }
 
-    /** Ends the opening of a group's session, and stores the session unless it is null. */
-    private synchronized Set<Waiter> takeWaiters(long groupId, @Nullable ClientSession session) {
-        if (session != null) {
-            sessions.put(groupId, session);
-        }
-        return Objects.requireNonNull(opening.remove(groupId));
+    private synchronized List<Queue> allQueues() {
+        return List.copyOf(queues.values());
     }
 
-    /** Called when opening the session has timed out. Tries again if callers that arrived later are still waiting. */
-    private void reopenIfAwaited(long groupId) {
-        OptionalLong deadlineNs;
+    private void armAlarm() {
+        long dueNs;
         synchronized (this) {
-            deadlineNs = Objects.requireNonNull(opening.get(groupId)).stream()
-                    .mapToLong(waiter -> waiter.deadlineNs)
-                    .max();
-            if (deadlineNs.isEmpty()) {
-                opening.remove(groupId);
+            if (byDueTime.isEmpty()) {
+                return;
             }
+            dueNs = byDueTime.first().dueNs;
         }
-        deadlineNs.ifPresent(latest -> open(groupId, latest));
+        alarm.ringBy(dueNs);
     }
 
-    private void watchDeadline(long groupId, Waiter waiter) {
-        if (waiter.isDone()) {
-            return;
-        }
-        long remainingNs = waiter.deadlineNs - requests.nowNs();
-        if (remainingNs <= 0) {
-            fail(
-                    groupId,
-                    waiter,
-                    new FlotillaException.DeadlineExceeded(
-                            Outcome.NOT_APPLIED,
-                            "group " + groupId + " did not open a session before the deadline; "
-                                    + requests.timeoutRemedy(groupId)));
-            return;
-        }
-        if (waiter.limit.shouldShed()) {
-            fail(groupId, waiter, RoutingErrors.stalled(groupId));
-            return;
-        }
-        requests.delay(groupId, Math.min(CHECK_NS, remainingNs), (nothing, refusal) -> {
-            if (refusal == null) {
-                watchDeadline(groupId, waiter);
-            } else {
-                fail(groupId, waiter, notApplied(groupId, Futures.toFlotillaException(refusal)));
+    private synchronized @Nullable Waiter takeLate() {
+        long nowNs = requests.nowNs();
+        while (!byDueTime.isEmpty() && byDueTime.first().dueNs - nowNs <= 0) {
+            Waiter first = byDueTime.first();
+            Queue queue = Objects.requireNonNull(queues.get(first.groupId));
+            long dueNs = queue.movedNs == null ? first.dueNs : first.timeout.dueNs(queue.movedNs);
+            if (dueNs - nowNs <= 0) {
+                dequeue(queue, first);
+                return first;
             }
-        });
+            byDueTime.remove(first);
+            first.dueNs = dueNs;
+            byDueTime.add(first);
+        }
+        return null;
     }
 
-    private void fail(long groupId, Waiter waiter, FlotillaException failure) {
-        synchronized (this) {
-            Set<Waiter> waiters = opening.get(groupId);
-            if (waiters != null) {
-                waiters.remove(waiter);
-            }
+    /** Removes the oldest waiter, if the group is stalled and holds more than its share of the memory. */
+    private synchronized @Nullable Waiter takeIfStalled(Queue queue) {
+        Waiter first = queue.waiters.isEmpty() ? null : queue.waiters.iterator().next();
+        if (first == null || !first.limit.shouldShed()) {
+            return null;
         }
-        waiter.completeExceptionally(failure);
+        dequeue(queue, first);
+        return first;
+    }
+
+    private FlotillaException timeoutError(long groupId) {
+        return new FlotillaException.DeadlineExceeded(
+                Outcome.NOT_APPLIED,
+                find(groupId) == null
+                        ? "group " + groupId + " did not open a session before the deadline; "
+                                + requests.timeoutRemedy(groupId) + openingQueue.get()
+                        : "a proposal for group " + groupId + " waited until its deadline behind "
+                                + Limits.SESSION_WINDOW + " earlier ones; propose less, or "
+                                + requests.timeoutRemedy(groupId));
     }
 
     /**

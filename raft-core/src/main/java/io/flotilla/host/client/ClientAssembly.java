@@ -85,7 +85,7 @@ public final class ClientAssembly {
         ClientContext context =
                 new ClientContext(config, transport, loop, clock, new SplitMixRandom(random.nextLong()));
         this.requests = new ClientIntake(context, this::onDestroyed);
-        this.sessions = new HostSessions(requests, this::openSession);
+        this.sessions = new HostSessions(requests, this::proposeOpening);
         this.subscribers = new SubscriberThreads(clock, agent -> threads.start(agent, this::onFailure), onLoop);
         this.subscriptions = new OpenSubscriptions(loop, subscribers);
     }
@@ -152,6 +152,10 @@ public final class ClientAssembly {
 
     /** The server records that the group uses sessions. */
     public CompletableFuture<Session> openSession(long groupId, Duration timeout) {
+        return sessions.openSession(groupId, timeout);
+    }
+
+    private CompletableFuture<Session> proposeOpening(long groupId, Duration timeout) {
         long token;
         synchronized (tokens) {
             token = tokens.nextLong();

@@ -2,6 +2,7 @@ package io.flotilla.host.client;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.host.calls.RequestPort;
 import io.flotilla.request.CallerFuture;
 import io.flotilla.request.HostCallRequest;
@@ -126,6 +127,16 @@ final class ClientIntake implements RequestPort {
     @Override
     public MemoryLimit limitOf(long groupId) {
         return memory.remoteGroup(groupId);
+    }
+
+    @Override
+    public MemoryLimit waitingCalls() {
+        return memory.waitingCalls();
+    }
+
+    @Override
+    public int maxPacedCalls() {
+        return InternalLimits.PRODUCTION.pacedRounds();
     }
 
     @Override

@@ -15,6 +15,8 @@ import io.flotilla.client.SessionCommand;
 import io.flotilla.config.Limits;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.model.GroupFeatures;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -62,6 +64,78 @@ class ManagedSessionTest {
                 .hasSize(1);
         assertThat(fleet.host(1).info(1).membership().features().supports(GroupFeatures.TIME))
                 .isFalse();
+    }
+
+    @Test
+    void burstWaitsForTheWindowInOrder() {
+        List<CompletableFuture<ProposalResult>> results = new ArrayList<>(propose(3 * Limits.SESSION_WINDOW));
+        fleet.await(results.get(0));
+        results.addAll(propose(Limits.SESSION_WINDOW));
+
+        assertThat(results.stream().map(result -> fleet.await(result).value())).isSorted();
+        assertThat(fleet.count(2)).isEqualTo(4L * Limits.SESSION_WINDOW);
+    }
+
+    @Test
+    void callsBehindAFullWindowEndAtTheirOwnDeadlines() {
+        fleet.await(sessions.open(1, TIMEOUT));
+        fleet.mute(1, 4);
+        List<CompletableFuture<ProposalResult>> sent = propose(Limits.SESSION_WINDOW);
+        CompletableFuture<ProposalResult> patient = sessions.propose(1, COMMAND, TIMEOUT);
+        CompletableFuture<ProposalResult> hasty = sessions.propose(1, COMMAND, SHORT);
+        CompletableFuture<ProposalResult> routable = sessions.propose(1, COMMAND, TIMEOUT, SHORT);
+        sessions.propose(1, COMMAND, TIMEOUT).cancel(false);
+
+        fleet.stage.runFor(SHORT.toMillis() + 50);
+
+        assertThat(List.of(hasty, routable)).allMatch(CompletableFuture::isDone);
+        fleet.assertFails(hasty, FlotillaException.DeadlineExceeded.class, Outcome.NOT_APPLIED);
+        assertThat(fleet.failure(routable)).hasMessageContaining("behind 1024 earlier ones");
+        fleet.stage.heal();
+        sent.forEach(fleet::await);
+        fleet.await(patient);
+        assertThat(fleet.count(2)).isEqualTo(Limits.SESSION_WINDOW + 1L);
+    }
+
+    @Test
+    void leaderTimeoutDoesNotEndAWaitWhileTheWindowMoves() {
+        fleet.await(sessions.open(1, TIMEOUT));
+        long startMs = fleet.stage.nowMs();
+        Duration leaderTimeout = Duration.ofMillis(5);
+
+        IntStream.range(0, 20 * Limits.SESSION_WINDOW)
+                .mapToObj(i -> sessions.propose(1, COMMAND, TIMEOUT, leaderTimeout))
+                .toList()
+                .forEach(fleet::await);
+
+        assertThat(fleet.stage.nowMs() - startMs).isGreaterThan(2 * leaderTimeout.toMillis());
+    }
+
+    @Test
+    void callsBehindAFullWindowMoveToTheNextSession() {
+        fleet.await(sessions.open(1, TIMEOUT));
+        evictAll();
+
+        propose(2 * Limits.SESSION_WINDOW).forEach(fleet::await);
+
+        assertThat(fleet.count(2)).isEqualTo(2L * Limits.SESSION_WINDOW);
+    }
+
+    @Test
+    void callsBehindAFullWindowAreBoundedAndEndWithTheHost() {
+        fleet.await(sessions.open(1, TIMEOUT));
+        fleet.mute(1, 4);
+        propose(Limits.SESSION_WINDOW);
+        byte[] large = new byte[Limits.MAX_SESSION_PAYLOAD_BYTES];
+        List<CompletableFuture<ProposalResult>> results = IntStream.range(0, 300)
+                .mapToObj(i -> sessions.propose(1, large, TIMEOUT))
+                .toList();
+
+        assertThat(fleet.failure(results.get(299)))
+                .isInstanceOf(FlotillaException.Busy.class)
+                .hasMessageContaining("memory limit");
+        fleet.host(4).close();
+        fleet.assertFails(results.get(0), FlotillaException.Stopped.class, Outcome.NOT_APPLIED);
     }
 
     @Test

@@ -1,0 +1,266 @@
+package io.flotilla.host.calls;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.request.CallerFuture;
+import io.flotilla.request.Futures;
+import io.flotilla.request.Request;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Limits how many calls of one kind are in progress, so that a caller may loop over all groups. The others wait here,
+ * and start in the order of their arrival. Thread safe; no future is completed under a lock.
+ *
+ * <p>A step worker admits single requests. The calls here have several steps, each with a short timeout, and most make
+ * their group send heartbeats. If thousands ran at once, those would time out in the queues.
+ *
+ * <p>A slot expires, so that calls which wait for a host that is down do not block the others. As in a step worker's
+ * admission, the expiry follows the time that calls take. Otherwise a slow host would get more work.
+ */
+public final class CallPacer {
+    /** The least time for which a call that changes or checks a group keeps its slot. */
+    public static final Duration GROUP_SLOT = Duration.ofSeconds(1);
+
+    /** A slot lasts this many times as long as a typical call, and at most this many times its minimum. */
+    private static final int EXPIRY_FACTOR = 4;
+    /** The number of calls over which {@link #typicalNs} is averaged. */
+    private static final int SAMPLES = 16;
+    /** The memory of a waiting call, with its arguments and futures. */
+    private static final long CALL_BYTES = 512;
+
+    private final class Call<T extends @Nullable Object> extends CallerFuture<T> {
+        final long groupId;
+        final long deadlineNs;
+        final Function<Duration, CompletableFuture<T>> work;
+        final Supplier<String> obstacle;
+        long number;
+        long startedNs;
+
+        Call(long groupId, long deadlineNs, Function<Duration, CompletableFuture<T>> work, Supplier<String> obstacle) {
+            this.groupId = groupId;
+            this.deadlineNs = deadlineNs;
+            this.work = work;
+            this.obstacle = obstacle;
+        }
+    }
+
+    private final RequestPort requests;
+    private final String kind;
+    private final long minSlotNs;
+    private final Alarm alarm;
+
+    // The remaining fields are guarded by this.
+    /** The calls that have a slot, oldest first. */
+    private final Set<Call<?>> running = new LinkedHashSet<>();
+
+    private final Set<Call<?>> waiting = new LinkedHashSet<>();
+    private final TreeSet<Call<?>> byDeadline = new TreeSet<>(
+            Comparator.<Call<?>>comparingLong(call -> call.deadlineNs).thenComparingLong(call -> call.number));
+    /** Whether a thread is starting a call that has waited. No other call may pass it. */
+    private boolean starting;
+
+    private long lastNumber;
+    private long typicalNs;
+
+    /**
+     * @param kind names the calls in messages, in the plural
+     * @param minSlot the least time for which an unfinished call keeps its slot
+     */
+    public CallPacer(RequestPort requests, String kind, Duration minSlot) {
+        this.requests = requests;
+        this.kind = kind;
+        this.minSlotNs = minSlot.toNanos();
+        this.alarm = new Alarm(requests, this::onAlarm);
+    }
+
+    /** As {@link #run(long, Duration, Function, Supplier)}, for a call that knows of no obstacle. */
+    public <T extends @Nullable Object> CompletableFuture<T> run(
+            long groupId, Duration timeout, Function<Duration, CompletableFuture<T>> work) {
+        return run(groupId, timeout, work, () -> "");
+    }
+
+    /**
+     * Starts a call now, or in its turn. A call that ends while it waits has the outcome {@code NOT_APPLIED}.
+     *
+     * @param work gets the rest of the timeout, and must not block
+     * @param obstacle ends the message of a call that times out while it waits; empty, or a text that begins with "; "
+     */
+    public <T extends @Nullable Object> CompletableFuture<T> run(
+            long groupId, Duration timeout, Function<Duration, CompletableFuture<T>> work, Supplier<String> obstacle) {
+        long timeoutNs = Request.timeoutNs(timeout);
+        if (requests.refusal(timeoutNs) != null) {
+            return work.apply(timeout); // it fails with its own error
+        }
+        Call<T> call = new Call<>(groupId, requests.nowNs() + timeoutNs, work, obstacle);
+        if (tryTakeSlotAtOnce(call)) {
+            CompletableFuture<T> result = null;
+            try {
+                result = work.apply(timeout);
+                return result;
+            } finally {
+                freeSlotWhenDone(call, result);
+            }
+        }
+        if (!requests.waitingCalls().tryAcquire(CALL_BYTES)) {
+            return CompletableFuture.failedFuture(
+                    new FlotillaException.Busy("the calls that wait for their turn have reached the memory limit"
+                            + describeQueue() + "; wait for some of them"));
+        }
+        enqueue(call);
+        armAlarm();
+        return call;
+    }
+
+    /** For the message of a timeout: empty, or a text that begins with "; ". */
+    synchronized String describeQueue() {
+        return waiting.isEmpty()
+                ? ""
+                : "; " + waiting.size() + " " + kind + " are queued, and " + requests.maxPacedCalls() + " run at once";
+    }
+
+    private synchronized boolean tryTakeSlotAtOnce(Call<?> call) {
+        return waiting.isEmpty() && !starting && tryTakeSlot(call);
+    }
+
+    private boolean tryTakeSlot(Call<?> call) {
+        long nowNs = requests.nowNs();
+        if (running.size() >= requests.maxPacedCalls()) {
+            if (nextSlotNs(nowNs) - nowNs > 0) {
+                return false;
+            }
+            running.remove(running.iterator().next());
+        }
+        call.startedNs = nowNs;
+        return running.add(call);
+    }
+
+    /** When a slot is free, unless a call ends earlier. */
+    private long nextSlotNs(long nowNs) {
+        return running.size() < requests.maxPacedCalls()
+                ? nowNs
+                : running.iterator().next().startedNs + Math.max(minSlotNs, EXPIRY_FACTOR * typicalNs);
+    }
+
+    private synchronized void enqueue(Call<?> call) {
+        call.number = ++lastNumber;
+        waiting.add(call);
+        byDeadline.add(call);
+    }
+
+    private void dequeue(Call<?> call) {
+        waiting.remove(call);
+        byDeadline.remove(call);
+        requests.waitingCalls().release(CALL_BYTES);
+    }
+
+    /** Starts no call before it returns, so that a series of calls that fail at once does not recurse. */
+    private void freeSlotWhenDone(Call<?> call, @Nullable CompletableFuture<?> result) {
+        if (result == null || result.isDone()) {
+            freeSlot(call, false);
+            return;
+        }
+        var unused = result.whenComplete((value, cause) -> {
+            freeSlot(call, cause == null);
+            startWaiting();
+        });
+    }
+
+    private synchronized void freeSlot(Call<?> call, boolean isSample) {
+        running.remove(call);
+        if (isSample) {
+            typicalNs += (Math.min(minSlotNs, requests.nowNs() - call.startedNs) - typicalNs) / SAMPLES;
+        }
+    }
+
+    private void startWaiting() {
+        for (Call<?> next = takeNext(); next != null; next = takeNext()) {
+            start(next);
+        }
+        armAlarm();
+    }
+
+    /** Gives the oldest waiting call a slot; null if there is none, or another thread will do it. */
+    private synchronized @Nullable Call<?> takeNext() {
+        Call<?> next = starting || waiting.isEmpty() ? null : waiting.iterator().next();
+        if (next == null || !tryTakeSlot(next)) {
+            return null;
+        }
+        dequeue(next);
+        starting = true;
+        return next;
+    }
+
+    private <T extends @Nullable Object> void start(Call<T> call) {
+        long leftNs = call.deadlineNs - requests.nowNs();
+        CompletableFuture<T> result;
+        try {
+            // A call that is done was cancelled.
+            result = leftNs > 0 && !call.isDone()
+                    ? call.work.apply(Duration.ofNanos(leftNs))
+                    : CompletableFuture.failedFuture(timeoutError(call));
+        } catch (RuntimeException e) {
+            result = CompletableFuture.failedFuture(e);
+        } finally {
+            synchronized (this) {
+                starting = false;
+            }
+        }
+        freeSlotWhenDone(call, result);
+        var unused = Futures.relay(result, call);
+    }
+
+    private void armAlarm() {
+        long atNs;
+        synchronized (this) {
+            if (waiting.isEmpty()) {
+                return;
+            }
+            atNs = Math.min(byDeadline.first().deadlineNs, nextSlotNs(requests.nowNs()));
+        }
+        alarm.ringBy(atNs);
+    }
+
+    private void onAlarm(@Nullable FlotillaException refusal) {
+        for (Call<?> late = takeLate(refusal != null); late != null; late = takeLate(refusal != null)) {
+            if (refusal == null) {
+                armAlarm(); // the caller's callback may never return
+            }
+            late.completeExceptionally(refusal == null ? timeoutError(late) : notStarted(refusal));
+        }
+        startWaiting();
+    }
+
+    private synchronized @Nullable Call<?> takeLate(boolean any) {
+        Call<?> first = byDeadline.isEmpty() ? null : byDeadline.first();
+        if (first == null || (!any && first.deadlineNs - requests.nowNs() > 0)) {
+            return null;
+        }
+        dequeue(first);
+        return first;
+    }
+
+    private FlotillaException timeoutError(Call<?> call) {
+        return new FlotillaException.DeadlineExceeded(
+                Outcome.NOT_APPLIED,
+                "the call for group " + call.groupId + " timed out before its turn, behind other " + kind
+                        + call.obstacle.get() + "; repeat it, with a timeout that covers the whole loop");
+    }
+
+    private static FlotillaException notStarted(FlotillaException refusal) {
+        String message = "the call was not started: " + refusal.getMessage();
+        if (refusal.outcome() == Outcome.NOT_APPLIED) {
+            return refusal;
+        }
+        return refusal instanceof FlotillaException.Stopped
+                ? new FlotillaException.Stopped(Outcome.NOT_APPLIED, message)
+                : new FlotillaException.Unavailable(Outcome.NOT_APPLIED, message, refusal);
+    }
+}
