@@ -50,7 +50,7 @@ public final class ClusterServer implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusterServer.class);
     private static final Duration DRAIN_ROUND = Duration.ofSeconds(2);
-    private static final long READY_POLL_MS = 50;
+
     private static final long EXIT_WAIT_MS = 10_000;
     private static final long SMALL_LOG_BUDGET_BYTES = 16 << 20;
 
@@ -58,6 +58,7 @@ public final class ClusterServer implements AutoCloseable {
     private final ServerAgent agent;
     private final AdminServer admin;
     private final ServerHealth health;
+    private final ReadyWaits readyWaits;
     private final @Nullable Monitor monitor;
     private final List<ServerMeters> registries;
     private final List<ServerExtension> started = new ArrayList<>();
@@ -76,6 +77,7 @@ public final class ClusterServer implements AutoCloseable {
         this.parts = parts;
         this.agent = new ServerAgent(parts, firstGroups);
         this.health = new ServerHealth(parts, agent, warnings, wallClockMs);
+        this.readyWaits = new ReadyWaits(parts.id(), health::get, task -> parts.newThread("ready", task));
         this.admin = new AdminServer(parts, agent, health);
     }
 
@@ -166,9 +168,7 @@ public final class ClusterServer implements AutoCloseable {
      *     FlotillaException.Stopped} if the server closes first
      */
     public CompletableFuture<@Nullable Void> ready(Duration timeout) {
-        CompletableFuture<@Nullable Void> ready = new CompletableFuture<>();
-        pollReady(ready, System.nanoTime() + Math.min(timeout.toMillis(), TimeUnit.DAYS.toMillis(1)) * 1_000_000);
-        return ready;
+        return readyWaits.await(timeout);
     }
 
     /**
@@ -227,6 +227,7 @@ public final class ClusterServer implements AutoCloseable {
             return;
         }
         shutdown.countDown();
+        readyWaits.close();
         try {
             health.close();
             agent.close();
@@ -283,6 +284,7 @@ public final class ClusterServer implements AutoCloseable {
 
     private void delayExit(Thread caller) {
         shutdown.countDown();
+        readyWaits.close();
         try {
             if (!closed.await(1, TimeUnit.SECONDS)) {
                 close(); // waits for the caller's close, or replaces it
@@ -290,22 +292,6 @@ public final class ClusterServer implements AutoCloseable {
             caller.join(EXIT_WAIT_MS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-        }
-    }
-
-    private void pollReady(CompletableFuture<@Nullable Void> ready, long deadlineNs) {
-        HostHealth health = health();
-        if (shutdown.getCount() == 0) {
-            ready.completeExceptionally(new FlotillaException.Stopped(Outcome.NOT_APPLIED, "the server is closing"));
-        } else if (health.ready()) {
-            ready.complete(null);
-        } else if (System.nanoTime() - deadlineNs >= 0) {
-            ready.completeExceptionally(new FlotillaException.DeadlineExceeded(
-                    Outcome.NOT_APPLIED,
-                    "server " + settings().id() + " is not ready: " + String.join("; ", health.problems())));
-        } else if (!ready.isDone()) {
-            CompletableFuture.delayedExecutor(READY_POLL_MS, TimeUnit.MILLISECONDS)
-                    .execute(() -> pollReady(ready, deadlineNs));
         }
     }
 

@@ -16,6 +16,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -30,6 +33,8 @@ final class LocalRepairs {
 
     private final ServerParts server;
     private final Groups groups;
+    /** Starts the next attempts. It needs no shutdown, because its thread ends when it is idle. */
+    private final Executor thread;
     // All of these are guarded by this.
     private final NavigableSet<Long> queued = new TreeSet<>();
     private final NavigableSet<Long> running = new TreeSet<>();
@@ -42,6 +47,8 @@ final class LocalRepairs {
     LocalRepairs(ServerParts server) {
         this.server = server;
         this.groups = server.host().groups();
+        this.thread = new ThreadPoolExecutor(
+                0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> server.newThread("repair", task));
     }
 
     /** Queues a group, or with an empty text all of the application's. Skips what the current job has done. */
@@ -123,25 +130,28 @@ final class LocalRepairs {
         CompletableFuture<?> step = current != 0 && current != oldReplica && groups.hasActiveVoter(id)
                 ? groups.ready(id, ATTEMPT)
                 : groups.rebuild(id, ATTEMPT);
-        var unused = step.whenCompleteAsync((nothing, cause) -> {
-            synchronized (this) {
-                FlotillaException failure = cause == null ? null : Await.unwrap(cause);
-                if (failure instanceof FlotillaException.DeadlineExceeded
-                        && !closed
-                        && (failure.outcome() != Outcome.NOT_APPLIED || System.nanoTime() - sinceNs < GIVE_UP_NS)) {
-                    obstacle = String.valueOf(failure.getMessage());
-                    attempt(id, oldReplica, sinceNs);
-                    return;
-                }
-                running.remove(id);
-                obstacle = "";
-                if (failure == null) {
-                    done.add(id);
-                } else {
-                    failures.put(id, String.valueOf(failure.getMessage()));
-                }
-                startNext();
-            }
-        });
+        var unused = step.whenCompleteAsync(
+                (nothing, cause) -> {
+                    synchronized (this) {
+                        FlotillaException failure = cause == null ? null : Await.unwrap(cause);
+                        if (failure instanceof FlotillaException.DeadlineExceeded
+                                && !closed
+                                && (failure.outcome() != Outcome.NOT_APPLIED
+                                        || System.nanoTime() - sinceNs < GIVE_UP_NS)) {
+                            obstacle = String.valueOf(failure.getMessage());
+                            attempt(id, oldReplica, sinceNs);
+                            return;
+                        }
+                        running.remove(id);
+                        obstacle = "";
+                        if (failure == null) {
+                            done.add(id);
+                        } else {
+                            failures.put(id, String.valueOf(failure.getMessage()));
+                        }
+                        startNext();
+                    }
+                },
+                thread);
     }
 }
