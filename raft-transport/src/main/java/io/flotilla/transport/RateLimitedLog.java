@@ -1,12 +1,23 @@
 package io.flotilla.transport;
 
 import io.flotilla.spi.Clock;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 
-/** Logs at most one warning per second, because peers control how often warnings occur. Owned by the event loop. */
+/**
+ * Logs at most one warning per second, because peers control how often warnings occur. A refused peer dials again and
+ * again, so the same text is repeated only every five minutes. Owned by the event loop.
+ */
 final class RateLimitedLog {
     private static final long PAUSE_NS = TimeUnit.SECONDS.toNanos(1);
+
+    private static final long REPEAT_NS = TimeUnit.MINUTES.toNanos(5);
+    private static final int REMEMBERED = 256;
+
+    /** When each of the last warnings was logged, oldest first. */
+    private final Map<String, Long> loggedNs = new LinkedHashMap<>();
 
     private final Logger logger;
     private final Clock clock;
@@ -21,9 +32,15 @@ final class RateLimitedLog {
 
     void warn(String message) {
         long now = clock.nanoTime();
-        if (warned && now - lastNs < PAUSE_NS) {
+        Long sameNs = loggedNs.get(message);
+        if ((warned && now - lastNs < PAUSE_NS) || (sameNs != null && now - sameNs < REPEAT_NS)) {
             suppressed++;
             return;
+        }
+        loggedNs.remove(message);
+        loggedNs.put(message, now);
+        if (loggedNs.size() > REMEMBERED) {
+            loggedNs.remove(loggedNs.keySet().iterator().next());
         }
         if (suppressed > 0) {
             logger.warn("{} ({} earlier warnings suppressed)", message, suppressed);
