@@ -37,6 +37,11 @@ import org.jspecify.annotations.Nullable;
  * future; only {@code deleteReplica} throws, if the host is closed. Methods with a timeout work on any host, except
  * {@code ready} and {@code snapshot}; those that use the registry need a host with placement. Not meant to be
  * implemented by applications: most default methods throw {@code UnsupportedOperationException}.
+ *
+ * <p>A plain loop over all groups is correct. The host runs 64 to 256 calls of each kind at once, and the others
+ * wait in the order of their calls. The timeout includes that wait, so choose one that covers the whole loop. A call
+ * that ends while it waits has the outcome {@link Outcome#NOT_APPLIED}: it fails at its deadline, when the host closes,
+ * or with {@link FlotillaException.Busy} if the waiting calls take a quarter of {@code maxBytesInMemory}.
  */
 public interface Groups {
     /**

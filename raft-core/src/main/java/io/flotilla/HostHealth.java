@@ -10,7 +10,8 @@ import java.util.List;
  *     start, has not been behind its peers for long, is active and knows a
  *     leader, no join is pending, no restart has failed, no replica is missing, and the log store is neither full nor
  *     stalled. A replica that placement adds to a group with all its voters does not count
- * @param problems one message per problem; empty if there are none
+ * @param problems one message per problem; empty if there are none. If more than five groups have the same problem,
+ *     the message of the first counts the others, and names some
  * @param breakdown the failure of the log store or of an engine thread that has disabled the host; otherwise empty.
  *     Reopening the host clears the failure unless its cause persists. Also empty for a full disk, and for a data
  *     directory that was rolled back or replaced

@@ -9,7 +9,6 @@ import io.flotilla.host.HostReads;
 import io.flotilla.host.assembly.HostAssembly;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
-import io.flotilla.model.MembershipEdit;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.placement.Placement;
 import io.flotilla.request.EngineThreads;
@@ -356,7 +355,7 @@ public final class NodeHost implements GroupCaller, AutoCloseable {
     @Deprecated(since = "0.6")
     public CompletableFuture<Membership> removeMember(long groupId, String hostId, Duration timeout) {
         host.requests.requirePossibleMember(groupId, Objects.requireNonNull(hostId, "hostId"));
-        return host.calls.changeMembership(groupId, new MembershipEdit.OneHost(hostId, null), timeout);
+        return host.groups.removeMember(groupId, hostId, timeout);
     }
 
     /** Takes a snapshot of the local replica's applied state. Same as {@link Groups#snapshot(long, Duration)}. */

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.TestFactory;
  * The arrows inside raft-core, drawn as a table: a package sees the packages of its row and no others.
  *
  * <pre>
- *   NodeHost → host → engine → replica → { raft, rsm, request, snapshot } → spi, codec → model
+ *   NodeHost → host → engine → replica → { raft, rsm, report, request, snapshot } → spi, codec → model
  * </pre>
  *
  * <p>{@code io.flotilla} itself is two things: the entry points such as {@link NodeHost}, on top of everything, and the
@@ -59,6 +59,7 @@ final class ArchitectureTest {
             Map.entry("placement", List.of("model", "config", WORDS)),
             Map.entry("raft", List.of("model", "spi", "codec")),
             Map.entry("rsm", List.of("model", "spi", "codec", "config", WORDS, STATE_MACHINES)),
+            Map.entry("report", List.of("spi")),
             Map.entry("request", List.of("model", "spi", "codec", "config", "client", WORDS)),
             Map.entry("snapshot", List.of("model", "spi", "codec", "config", WORDS, STATE_MACHINES)),
             Map.entry(
@@ -71,6 +72,7 @@ final class ArchitectureTest {
                             "client",
                             "raft",
                             "rsm",
+                            "report",
                             "request",
                             "snapshot",
                             WORDS,
@@ -85,6 +87,7 @@ final class ArchitectureTest {
                             "client",
                             "raft",
                             "rsm",
+                            "report",
                             "request",
                             "snapshot",
                             "replica",
@@ -102,6 +105,7 @@ final class ArchitectureTest {
                             "client",
                             "raft",
                             "rsm",
+                            "report",
                             "request",
                             "snapshot",
                             "replica",

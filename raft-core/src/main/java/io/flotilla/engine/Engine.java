@@ -33,6 +33,7 @@ import io.flotilla.engine.worker.Gauges;
 import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.replica.Completions;
+import io.flotilla.report.GroupLog;
 import io.flotilla.request.Measurements;
 import io.flotilla.request.MessageLimits;
 import io.flotilla.request.RequestMemory;
@@ -260,7 +261,8 @@ public final class Engine {
                 events,
                 addresses,
                 destroyed,
-                metrics);
+                metrics,
+                new GroupLog(clock));
     }
 
     private void startAgents(EngineConfig config, boolean mayHost) {
@@ -490,6 +492,10 @@ public final class Engine {
     }
 
     /** The memory budget for the proposals of all groups. */
+    public GroupLog groupLog() {
+        return context.groupLog();
+    }
+
     public InternalLimits limits() {
         return context.limits();
     }
@@ -644,6 +650,7 @@ public final class Engine {
         shutdown.closeTransport();
         shutdown.stopUserCode(lastWork);
         shutdown.failCalls(workers.all());
+        context.groupLog().flush();
         ended &= shutdown.stopAgents(storeRuns);
         if (ended && failure() == null) {
             ended = shutdown.saveRecords(store, lastRecords.get());

@@ -21,6 +21,7 @@ import io.flotilla.engine.snapshot.SnapshotResources;
 import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.replica.Completions;
+import io.flotilla.report.GroupLog;
 import io.flotilla.request.Measurements;
 import io.flotilla.request.MessageLimits;
 import io.flotilla.request.RequestMemory;
@@ -67,7 +68,8 @@ record EngineContext(
         GroupEvents events,
         AddressBook addresses,
         DestroyedGroups destroyed,
-        Measurements metrics) {
+        Measurements metrics,
+        GroupLog groupLog) {
     Peers peers() {
         return new Peers(incarnations, addresses, transport);
     }

@@ -52,6 +52,7 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers, FrameDelivery frames) i
         if (parts.number == 0) {
             parts.context.periodicHostMessages().accept(parts.outbound);
             peers.repeatAnnouncements();
+            parts.context.groupLog().logSummaries();
         }
         parts.outbound.removeObsoleteWaiters();
         parts.memberStarts.runHousekeeping();

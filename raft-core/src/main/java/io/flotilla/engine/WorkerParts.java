@@ -122,7 +122,14 @@ final class WorkerParts {
         lifecycle =
                 new Lifecycle(host, timers, groups, starting, writes, services, snapshotScheduler, counters, router);
         snapshotFetcher = new SnapshotFetcher(
-                context.transfers(), inbox, timers, groups, router, context.links(), lifecycle.installer());
+                context.transfers(),
+                inbox,
+                timers,
+                groups,
+                router,
+                context.links(),
+                lifecycle.installer(),
+                context.groupLog());
         hibernation = new Hibernation(
                 config,
                 context.limits(),

@@ -40,6 +40,7 @@ import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ReplicaServices;
 import io.flotilla.replica.SnapshotTask;
+import io.flotilla.report.GroupLog;
 import io.flotilla.request.Measurements;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.Request;
@@ -57,6 +58,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Routes the output of a step worker's replicas to frames, write batches, the log reader and user-code threads. Owned
@@ -273,7 +275,8 @@ final class WorkerServices implements ReplicaServices {
     @Override
     public void onFailure(ReplicaKey key, String reason, @Nullable Throwable cause, boolean durable) {
         String thrown = String.valueOf(cause);
-        LOG.error("{} is quarantined: {}", key, reason, thrown.equals(lastTracedFailure) ? null : cause);
+        Throwable traced = thrown.equals(lastTracedFailure) ? null : cause;
+        groupLog().log(LOG, Level.ERROR, key.groupId(), key + " is quarantined: " + reason, traced);
         lastTracedFailure = thrown;
         if (!durable) {
             return;
@@ -453,6 +456,11 @@ final class WorkerServices implements ReplicaServices {
     @Override
     public Measurements metrics() {
         return context.metrics();
+    }
+
+    @Override
+    public GroupLog groupLog() {
+        return context.groupLog();
     }
 
     @Override

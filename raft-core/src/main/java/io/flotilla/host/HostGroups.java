@@ -18,6 +18,8 @@ import io.flotilla.host.bootstrap.GroupCreator;
 import io.flotilla.host.bootstrap.GroupRegistry;
 import io.flotilla.host.bootstrap.InactiveMembers;
 import io.flotilla.host.bootstrap.ManualStarts;
+import io.flotilla.host.calls.CallPacer;
+import io.flotilla.host.calls.Deadline;
 import io.flotilla.host.calls.GroupCalls;
 import io.flotilla.host.calls.RequestIntake;
 import io.flotilla.host.consistency.ConsistencyChecks;
@@ -76,6 +78,13 @@ public final class HostGroups implements Groups {
     private final GroupCreator creator;
     private final ManualStarts starts;
     private final Rebuilds rebuilds;
+    // Each kind of call has its own queue, so that a loop of one kind does not hold up a call of another.
+    private final PacedChanges changes;
+    private final CallPacer creationPacer;
+    private final CallPacer transferPacer;
+    private final CallPacer snapshotPacer;
+    private final CallPacer checkPacer;
+    private final CallPacer rebuildPacer;
     /** Returns null on a host without placement. */
     private final Supplier<@Nullable GroupRegistry> registry;
 
@@ -103,6 +112,12 @@ public final class HostGroups implements Groups {
         this.lifecycle = lifecycle;
         this.calls = calls;
         this.inactiveMembers = inactiveMembers;
+        this.changes = new PacedChanges(engine, requests);
+        this.creationPacer = new CallPacer(requests, "creations", CallPacer.GROUP_SLOT);
+        this.transferPacer = new CallPacer(requests, "leadership transfers", CallPacer.GROUP_SLOT);
+        this.snapshotPacer = new CallPacer(requests, "snapshots", CallPacer.GROUP_SLOT);
+        this.checkPacer = new CallPacer(requests, "consistency checks", CallPacer.STATE_SLOT);
+        this.rebuildPacer = new CallPacer(requests, "rebuilds", CallPacer.STATE_SLOT);
     }
 
     @Override
@@ -112,7 +127,11 @@ public final class HostGroups implements Groups {
 
     @Override
     public CompletableFuture<@Nullable Void> create(long groupId, Collection<String> hostIds, Duration timeout) {
-        return catchIntoFuture(() -> creator.createOn(groupId, hostIds, timeout));
+        List<String> hosts = new ArrayList<>(hostIds);
+        return catchIntoFuture(() -> creationPacer.run(
+                groupId,
+                timeout,
+                left -> creator.createOn(groupId, hosts, new Deadline(requests, left, creationPacer::pauseFactor))));
     }
 
     @Override
@@ -278,9 +297,12 @@ public final class HostGroups implements Groups {
     @Override
     public CompletableFuture<@Nullable Void> destroy(long groupId, Duration timeout) {
         GroupRegistry found = registry.get();
-        return found == null
-                ? commitDestruction(groupId, timeout)
-                : catchIntoFuture(() -> found.destroy(groupId, timeout));
+        return changes.run(
+                groupId,
+                timeout,
+                left -> found == null
+                        ? commitDestruction(groupId, left)
+                        : catchIntoFuture(() -> found.destroy(groupId, left)));
     }
 
     @Override
@@ -309,7 +331,7 @@ public final class HostGroups implements Groups {
             return CompletableFuture.failedFuture(new FlotillaException.InvalidRequest(
                     "a lease must be zero or 1 to " + GroupFeatures.MAX_LEASE_MS + " ms, not " + lease));
         }
-        return calls.useFeature(groupId, GroupFeatures.LEASES, (int) lease.toMillis(), timeout);
+        return useFeature(groupId, GroupFeatures.LEASES, (int) lease.toMillis(), timeout);
     }
 
     @Override
@@ -318,22 +340,26 @@ public final class HostGroups implements Groups {
             case NONE -> 0;
             case LZ4 -> 1;
         };
-        return calls.useFeature(groupId, GroupFeatures.COMPRESSION, codec, timeout);
+        return useFeature(groupId, GroupFeatures.COMPRESSION, codec, timeout);
     }
 
     @Override
     public CompletableFuture<@Nullable Void> enableTime(long groupId, Duration timeout) {
-        return calls.useFeature(groupId, GroupFeatures.TIME, 0, timeout);
+        return useFeature(groupId, GroupFeatures.TIME, 0, timeout);
     }
 
     @Override
     public CompletableFuture<@Nullable Void> enableShardMessages(long groupId, Duration timeout) {
-        return calls.useFeature(groupId, GroupFeatures.SHARD_MESSAGES, 0, timeout);
+        return useFeature(groupId, GroupFeatures.SHARD_MESSAGES, 0, timeout);
     }
 
     @Override
     public CompletableFuture<@Nullable Void> enableShardFormat4(long groupId, Duration timeout) {
-        return calls.useFeature(groupId, GroupFeatures.SHARD_FORMAT_4, 0, timeout);
+        return useFeature(groupId, GroupFeatures.SHARD_FORMAT_4, 0, timeout);
+    }
+
+    private CompletableFuture<@Nullable Void> useFeature(long groupId, long feature, int value, Duration timeout) {
+        return changes.run(groupId, timeout, left -> calls.useFeature(groupId, feature, value, left));
     }
 
     @Override
@@ -341,13 +367,14 @@ public final class HostGroups implements Groups {
         return version < 1
                 ? CompletableFuture.failedFuture(new FlotillaException.InvalidRequest(
                         "an application version must be at least 1, not " + version))
-                : calls.requireVersion(groupId, version, timeout);
+                : calls.isKnownToRequire(groupId, version)
+                        ? CompletableFuture.completedFuture(null)
+                        : useFeature(groupId, GroupFeatures.APPLICATION_VERSIONS, version, timeout);
     }
 
     @Override
     public CompletableFuture<Membership> setMember(long groupId, String hostId, MemberSpec member, Duration timeout) {
-        return inactiveMembers.change(
-                groupId, new MembershipEdit.OneHost(hostId, Objects.requireNonNull(member, "member")), timeout);
+        return change(groupId, new MembershipEdit.OneHost(hostId, Objects.requireNonNull(member, "member")), timeout);
     }
 
     @Override
@@ -362,7 +389,7 @@ public final class HostGroups implements Groups {
 
     @Override
     public CompletableFuture<ConsistencyReport> checkConsistency(long groupId, Duration timeout) {
-        return checks.check(groupId, timeout);
+        return checkPacer.run(groupId, timeout, left -> checks.check(groupId, left));
     }
 
     @Override
@@ -403,7 +430,16 @@ public final class HostGroups implements Groups {
 
     @Override
     public CompletableFuture<@Nullable Void> rebuild(long groupId, Duration timeout) {
-        return catchIntoFuture(() -> rebuilds.rebuild(groupId, timeout));
+        if (rebuilds.isRunning(groupId)) {
+            return catchIntoFuture(() -> rebuilds.rebuild(groupId, timeout));
+        }
+        ReplicaCatalog.Entry old = catalog.get(groupId);
+        return catchIntoFuture(() -> rebuildPacer.run(groupId, timeout, left -> {
+            // An earlier call in the queue may have replaced the replica.
+            ReplicaCatalog.Entry now = catalog.get(groupId);
+            boolean replaced = old != null && now != null && !now.key().equals(old.key());
+            return replaced && !rebuilds.isRunning(groupId) ? ready(groupId, left) : rebuilds.rebuild(groupId, left);
+        }));
     }
 
     @Override
@@ -423,12 +459,12 @@ public final class HostGroups implements Groups {
 
     @Override
     public CompletableFuture<@Nullable Void> transferLeadership(long groupId, long targetReplicaId, Duration timeout) {
-        return calls.transfer(groupId, targetReplicaId, timeout);
+        return transferPacer.run(groupId, timeout, left -> calls.transfer(groupId, targetReplicaId, left));
     }
 
     @Override
     public CompletableFuture<@Nullable Void> transferLeadership(long groupId, String targetHostId, Duration timeout) {
-        return calls.transfer(groupId, targetHostId, timeout);
+        return transferPacer.run(groupId, timeout, left -> calls.transfer(groupId, targetHostId, left));
     }
 
     @Override
@@ -438,8 +474,7 @@ public final class HostGroups implements Groups {
 
     @Override
     public CompletableFuture<Membership> reconfigure(long groupId, Map<String, MemberSpec> target, Duration timeout) {
-        return inactiveMembers.change(
-                groupId, new MembershipEdit.Replace(new TreeMap<>(target), MembershipEdit.ANY_INDEX), timeout);
+        return change(groupId, new MembershipEdit.Replace(new TreeMap<>(target), MembershipEdit.ANY_INDEX), timeout);
     }
 
     @Override
@@ -449,22 +484,27 @@ public final class HostGroups implements Groups {
             return CompletableFuture.failedFuture(new FlotillaException.InvalidRequest(
                     "expectedMembershipIndex must be at least 0, not " + expectedMembershipIndex));
         }
-        return inactiveMembers.change(
-                groupId, new MembershipEdit.Replace(new TreeMap<>(target), expectedMembershipIndex), timeout);
+        return change(groupId, new MembershipEdit.Replace(new TreeMap<>(target), expectedMembershipIndex), timeout);
     }
 
     @Override
     public CompletableFuture<Membership> removeMember(long groupId, String hostId, Duration timeout) {
         Objects.requireNonNull(hostId, "hostId");
-        return catchIntoFuture(() -> {
+        MembershipEdit edit = new MembershipEdit.OneHost(hostId, null);
+        return catchIntoFuture(() -> changes.run(groupId, edit, timeout, left -> {
             requests.requirePossibleMember(groupId, hostId);
-            return calls.changeMembership(groupId, new MembershipEdit.OneHost(hostId, null), timeout);
-        });
+            return calls.changeMembership(groupId, edit, left);
+        }));
+    }
+
+    private CompletableFuture<Membership> change(long groupId, MembershipEdit edit, Duration timeout) {
+        return changes.run(groupId, edit, timeout, left -> inactiveMembers.change(groupId, edit, left));
     }
 
     @Override
     public CompletableFuture<SnapshotInfo> snapshot(long groupId, Duration timeout) {
-        return requests.submit(new SnapshotRequest(groupId, Request.timeoutNs(timeout), true));
+        return snapshotPacer.run(
+                groupId, timeout, left -> requests.submit(new SnapshotRequest(groupId, Request.timeoutNs(left), true)));
     }
 
     @Override

@@ -54,6 +54,10 @@ final class PendingChange {
     private long refusedSinceNs;
     /** Whether the target roles in a committed membership include this edit. */
     private boolean accepted;
+    /** The index of the committed membership that {@link #advance} has last examined, and when it did. */
+    private long checkedIndex;
+
+    private long checkedNs;
 
     PendingChange(ReconfigureRequest request, Replica replica, ReplicaServices services) {
         this.request = request;
@@ -84,6 +88,11 @@ final class PendingChange {
     boolean advance(long nowNs) {
         retryAtNs = Long.MAX_VALUE;
         MembershipEntry committed = raft.committedMembership();
+        if (accepted && committed.index() == checkedIndex && nowNs - checkedNs < RETRY_NS) {
+            return false; // most inputs of a busy group are no news for this call
+        }
+        checkedIndex = committed.index();
+        checkedNs = nowNs;
         Membership current = committed.membership();
         // Read before the stores, because an acceptance sets the new store first.
         String refused = hasStarted() ? null : findRefusedHost(current);

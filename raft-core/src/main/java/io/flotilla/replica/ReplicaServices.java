@@ -10,6 +10,7 @@ import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.Message;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.model.Update;
+import io.flotilla.report.GroupLog;
 import io.flotilla.request.Measurements;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.Request;
@@ -130,6 +131,8 @@ public interface ReplicaServices extends PeerStatus, Responder, SnapshotServices
     long clockNs();
 
     Measurements metrics();
+
+    GroupLog groupLog();
 
     DiskReports diskReports();
 

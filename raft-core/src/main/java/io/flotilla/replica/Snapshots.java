@@ -26,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Decides when one replica takes a snapshot, and tracks the snapshot and the callers waiting for it. Owned by the step
@@ -550,7 +551,9 @@ public final class Snapshots implements RetainedLog.Owner {
                 || failure instanceof DamagedStateException
                 || failure instanceof StorageFullException;
         String cause = expected ? String.valueOf(failure.getMessage()) : failure.toString();
-        LOG.warn("{} snapshot failed: {}", replica.key(), cause, expected || faults != null ? null : failure);
+        Throwable traced = expected || faults != null ? null : failure;
+        services.groupLog()
+                .log(LOG, Level.WARN, replica.groupId(), replica.key() + " snapshot failed: " + cause, traced);
         faults().onFailed(cause, services.nowNs());
         publishFaults();
         handle.publishSnapshotFailure("a snapshot cannot be taken: " + cause);

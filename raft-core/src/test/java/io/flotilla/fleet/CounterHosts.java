@@ -2,6 +2,7 @@ package io.flotilla.fleet;
 
 import io.flotilla.NodeHost;
 import io.flotilla.ReplicaResolver;
+import io.flotilla.StateHash;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.placement.Placement;
@@ -17,6 +18,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -131,7 +133,9 @@ public abstract class CounterHosts implements AutoCloseable {
         @Override
         public Object lookup(Object query) {
             stage.block(hostId, callMs.getOrDefault(groupId, 0L));
-            return count;
+            return StateHash.QUERY.equals(query)
+                    ? ByteBuffer.allocate(Long.BYTES).putLong(count).array()
+                    : count;
         }
 
         @Override

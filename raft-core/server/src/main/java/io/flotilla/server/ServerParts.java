@@ -33,7 +33,8 @@ record ServerParts(
     private static final Logger LOG = LoggerFactory.getLogger(ServerParts.class);
     /** Matches a leader's health line that lists only unresponsive followers. A dead server causes one per group. */
     private static final Pattern SILENT_FOLLOWERS = Pattern.compile("\\[[0-9:]+] (?:replica [0-9]+"
-            + " (?:has not responded for [0-9]+ ms|PROBE match [0-9]+ next [0-9]+[^;]*)(?:; )?)+");
+            + " (?:has not responded for [0-9]+ ms|PROBE match [0-9]+ next [0-9]+[^;(]*)(?:; )?)+"
+            + "(?: ?\\(and ([0-9]+) more like it: [^)]*\\))?");
 
     String id() {
         return settings.id();
@@ -54,9 +55,16 @@ record ServerParts(
 
     /** Puts the names of system groups, and the tool's commands, into the engine's messages. */
     List<String> forOperator(List<String> lines) {
-        List<String> named = new ArrayList<>(lines);
-        named.removeIf(line -> SILENT_FOLLOWERS.matcher(line).matches());
-        int waiting = lines.size() - named.size();
+        List<String> named = new ArrayList<>();
+        int waiting = 0;
+        for (String line : lines) {
+            Matcher silent = SILENT_FOLLOWERS.matcher(line);
+            if (silent.matches()) {
+                waiting += 1 + (silent.group(1) == null ? 0 : Integer.parseInt(silent.group(1)));
+            } else {
+                named.add(line);
+            }
+        }
         if (waiting > 0) {
             named.add("a replica does not respond in " + waiting + " of the groups that this server leads");
         }

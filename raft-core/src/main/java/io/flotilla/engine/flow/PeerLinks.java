@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A host's view of its peers: when each was last heard, how far away it is, and its credit. Thread safe. */
 public final class PeerLinks {
+    private static final long LONG_ROUND_TRIP_NS = 80_000_000L;
     /** How long health reports a peer that has broken the rules of flow control. */
     private static final long REPORT_NS = 60_000_000_000L;
 
@@ -296,6 +297,15 @@ public final class PeerLinks {
     /** The round trip within which half of the responsive peers answer; 0 if none is measured. */
     public long medianRoundTripNs() {
         return medianRoundTripNs;
+    }
+
+    /**
+     * How many calls of several round trips may run at once: a quarter of {@code most} up to a round trip of 20 ms, and
+     * all from 80 ms on. On short links, more would only lengthen the queues in which writes wait.
+     */
+    public int callsAtOnce(int most) {
+        long roundTripNs = Math.max(LONG_ROUND_TRIP_NS / 4, Math.min(LONG_ROUND_TRIP_NS, medianRoundTripNs));
+        return (int) Math.max(1, most * roundTripNs / LONG_ROUND_TRIP_NS);
     }
 
     private void summarizeRoundTrips(long nowNs) {

@@ -52,6 +52,8 @@ public final class AddressBook {
     private final String ownHostId;
     /** The address that this host advertises. A port of 0 is replaced by the bound port on first use. */
     private volatile String ownAddress;
+    /** The same once it was found valid, because that check is slow. Otherwise empty. */
+    private volatile String checkedOwnAddress = "";
 
     private final Transport transport;
 
@@ -112,12 +114,17 @@ public final class AddressBook {
 
     /** The address that this host advertises; empty for none. Call after the transport has started to listen. */
     public String ownAddress() {
+        if (!checkedOwnAddress.isEmpty()) {
+            return checkedOwnAddress;
+        }
         String address = ownAddress;
         if (address.endsWith(":0")) {
             address = transport.localAddress();
             ownAddress = address;
         }
-        return AdvertisedAddress.problem(address) == null ? address : "";
+        String checked = AdvertisedAddress.problem(address) == null ? address : "";
+        checkedOwnAddress = address.endsWith(":0") ? "" : checked;
+        return checked;
     }
 
     /** The remedy for peers that accept connections from this host, but send nothing. */

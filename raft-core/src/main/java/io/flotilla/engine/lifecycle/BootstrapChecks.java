@@ -159,7 +159,9 @@ public final class BootstrapChecks {
         } else if (check.otherGroupHasRun && isEmpty(check.start.start())) {
             String reason = check.obstacle + ". This replica was deleted before it served. To add this host to that"
                     + " group, start it with GroupConfig.joining, and call addMember on a member";
-            LOG.error("{} cannot be an initial member: {}", handle.key(), reason);
+            lifecycle
+                    .groupLog()
+                    .error(LOG, check.group.groupId(), handle.key() + " cannot be an initial member: " + reason);
             starting.refused.put(check.group.groupId(), reason);
             handle.publishRefusal(reason);
             memberStarts.delete(handle);
@@ -167,7 +169,7 @@ public final class BootstrapChecks {
             String reason = check.obstacle + ". The initial members of a group cannot be edited: stop and delete the"
                     + " replicas that were started with the wrong ones, and add their hosts with addMember";
             if (!reason.equals(starting.refused.put(check.group.groupId(), reason))) {
-                LOG.warn("{} waits: {}", handle.key(), reason);
+                lifecycle.groupLog().warn(LOG, check.group.groupId(), handle.key() + " waits: " + reason);
             }
             handle.publishRole("waiting", "waiting: " + reason);
             failed.add(check);

@@ -65,7 +65,7 @@ public final class BootstrapConflicts {
                 + other.membership().voters() + " where this host has " + members.voters()
                 + ": they were bootstrapped with different members, and one must be discarded";
         if (logged.add(other.groupId())) {
-            LOG.error("{}", message);
+            lifecycle.groupLog().error(LOG, other.groupId(), message);
         }
         boolean isKnown = members.all().containsValue(fromHost);
         Replica running = groups.find(other.groupId());

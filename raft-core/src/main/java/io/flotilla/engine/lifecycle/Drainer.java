@@ -177,7 +177,8 @@ public final class Drainer {
         for (int i = 0; i < groups.awakeCount(); i++) {
             inFlight += groups.get(i).failure() == null && groups.get(i).raft().isTransferring() ? 1 : 0;
         }
-        for (int i = inFlight; i < MAX_TRANSFERS && !queued.isEmpty(); i++) {
+        int limit = outbound.links().callsAtOnce(MAX_TRANSFERS);
+        for (int i = inFlight; i < limit && !queued.isEmpty(); i++) {
             Replica leader = queued.remove();
             groups.touchIfPresent(leader);
             if (leader.isActive() && leads(leader) && !leader.raft().isTransferring() && transfer(leader)) {
@@ -189,7 +190,7 @@ public final class Drainer {
             if (leader.raft().isTransferring()) {
                 continue;
             }
-            if (inFlight >= MAX_TRANSFERS) {
+            if (inFlight >= limit) {
                 queued.add(leader);
             } else if (transfer(leader)) {
                 inFlight++;

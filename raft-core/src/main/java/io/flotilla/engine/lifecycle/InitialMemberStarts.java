@@ -230,11 +230,9 @@ public final class InitialMemberStarts {
     }
 
     private void reject(ReplicaHandle handle, String host) {
-        LOG.warn(
-                "{} cannot be an initial member: host {} knows the group with an earlier store of this host, or without"
-                        + " this replica. It is deleted; add this host to the group again",
-                handle.key(),
-                host);
+        String line = handle.key() + " cannot be an initial member: host " + host + " knows the group with an earlier"
+                + " store of this host, or without this replica. It is deleted; add this host to the group again";
+        lifecycle.groupLog().warn(LOG, handle.key().groupId(), line);
         handle.publishRemoval();
         delete(handle);
     }

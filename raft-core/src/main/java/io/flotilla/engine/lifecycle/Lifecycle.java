@@ -32,6 +32,7 @@ import io.flotilla.replica.ProposalBatcher;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ReplicaServices;
+import io.flotilla.report.GroupLog;
 import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.spi.RandomSource;
 import io.flotilla.statemachine.StateMachineKind;
@@ -136,6 +137,10 @@ public final class Lifecycle {
                 snapshotScheduler,
                 this::startInstallingReplica,
                 router);
+    }
+
+    GroupLog groupLog() {
+        return services.groupLog();
     }
 
     /** The replica that waits for other initial members; null if the group has none. */

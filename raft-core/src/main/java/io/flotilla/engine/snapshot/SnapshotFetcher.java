@@ -13,6 +13,7 @@ import io.flotilla.engine.worker.Timers;
 import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.model.Message.SnapshotOffer;
 import io.flotilla.replica.Replica;
+import io.flotilla.report.GroupLog;
 import io.flotilla.request.ChunkRequest;
 import io.flotilla.snapshot.CorruptSnapshotException;
 import io.flotilla.snapshot.IncomingSnapshot;
@@ -48,7 +49,9 @@ public final class SnapshotFetcher {
     private final RequestRouter router;
     private final PeerLinks links;
     private final SnapshotInstaller installs;
+    private final GroupLog log;
     private final TreeMap<Long, Download> byGroup = new TreeMap<>();
+    private final WaitingOffers waiting = new WaitingOffers();
 
     public SnapshotFetcher(
             SnapshotResources transfers,
@@ -57,7 +60,9 @@ public final class SnapshotFetcher {
             ActiveReplicas groups,
             RequestRouter router,
             PeerLinks links,
-            SnapshotInstaller installs) {
+            SnapshotInstaller installs,
+            GroupLog log) {
+        this.log = log;
         this.transfers = transfers;
         this.inbox = inbox;
         this.timers = timers;
@@ -68,12 +73,12 @@ public final class SnapshotFetcher {
     }
 
     /**
-     * Starts or resumes a transfer, unless it is in flight or the host is at its limit of concurrent transfers. The
-     * leader repeats its offer.
+     * Starts or resumes a transfer, unless it is in flight. If the host is at its limit of concurrent transfers, the
+     * offer waits for one of them to finish. The leader also repeats its offer.
      */
     public void begin(Replica replica, SnapshotOffer offer, String fromHost) {
-        if (!replica.handle().isWitness()) {
-            begin(replica, offer, fromHost, this::continueTransfer);
+        if (!replica.handle().isWitness() && !begin(replica, offer, fromHost, this::continueTransfer)) {
+            waiting.add(new WaitingOffers.Offer(replica, offer, fromHost, timers.nowNs()));
         }
     }
 
@@ -98,24 +103,25 @@ public final class SnapshotFetcher {
         }
     }
 
-    private void begin(Replica replica, SnapshotOffer offer, String fromHost, Consumer<Download> fetch) {
+    /** Returns false if the transfer lacks only a slot. */
+    private boolean begin(Replica replica, SnapshotOffer offer, String fromHost, Consumer<Download> fetch) {
         Download known = byGroup.get(offer.groupId());
         if (!groups.contains(replica)
                 || !replica.offers().mayFetch(offer.index(), offer.indexTerm())
                 || (known != null && (known.isInFlight() || known.isBackingOff(offer, timers.nowNs())))) {
-            return;
+            return true;
         }
         if (!takeSlot(replica, fromHost)) {
             if (known != null && !known.isFailing()) {
                 // Placement would take a long wait with an old failure for a blocked move.
                 replica.handle().publishSnapshotFailure(null);
             }
-            return;
+            return false;
         }
         if (known != null && known.isContinuedBy(replica, offer)) {
             known.resume(offer, fromHost);
             fetch.accept(known);
-            return;
+            return true;
         }
         String name = transfers.newFileName(
                 replica.key(), offer.index(), replica.snapshots().transferSuffix());
@@ -126,13 +132,13 @@ public final class SnapshotFetcher {
                 new IncomingSnapshot(transfers.storage(), receiverOf(replica), name, offer.length(), offer.checksum()),
                 known);
         byGroup.put(offer.groupId(), download);
-        LOG.info(
-                "{} fetching a snapshot of {} bytes up to index {} from host {}",
-                replica.key(),
-                offer.length(),
-                offer.index(),
-                fromHost);
+        log.info(
+                LOG,
+                offer.groupId(),
+                replica.key() + " fetching a snapshot of " + offer.length() + " bytes up to index " + offer.index()
+                        + " from host " + fromHost);
         fetch.accept(download);
+        return true;
     }
 
     /** A replica that is behind may not know of its promotion, so the leader's word that it is needed counts too. */
@@ -290,6 +296,8 @@ public final class SnapshotFetcher {
                     offer.checksum(),
                     true);
             installs.begin(replica, header, record);
+            waiting.beginNext(next -> !next.replica().isActive()
+                    || begin(next.replica(), next.offer(), next.fromHost(), this::continueTransfer));
         }
     }
 
@@ -321,7 +329,7 @@ public final class SnapshotFetcher {
         transfers.incoming().release(replica);
         replica.overrideStatus("needs a snapshot; retrying the transfer: " + why);
         replica.handle().publishSnapshotFailure("the snapshot cannot be fetched: " + why);
-        LOG.warn("{} snapshot transfer failed and will be retried: {}", replica.key(), why);
+        log.warn(LOG, replica.groupId(), replica.key() + " snapshot transfer failed and will be retried: " + why);
     }
 
     /** Lets the leader choose another supplier, if this one keeps failing. */
@@ -338,6 +346,7 @@ public final class SnapshotFetcher {
 
     /** Reports the progress of slow disks, and deletes the paused transfers that are too old or no longer needed. */
     public void runHousekeeping() {
+        waiting.expire(timers.nowNs());
         for (Download download : new ArrayList<>(byGroup.values())) {
             if (download.isInFlight() && download.takeDiskProgress() && groups.contains(download.replica)) {
                 takeSlot(download.replica, download.fromHost());

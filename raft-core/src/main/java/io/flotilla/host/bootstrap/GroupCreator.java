@@ -16,7 +16,6 @@ import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.Membership;
 import io.flotilla.placement.Placement;
 import io.flotilla.request.Futures;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -80,7 +79,7 @@ public record GroupCreator(
     }
 
     /** Creates a group without the registry. Throws if the arguments are invalid. */
-    public CompletableFuture<@Nullable Void> createOn(long groupId, Collection<String> hostIds, Duration timeout) {
+    public CompletableFuture<@Nullable Void> createOn(long groupId, Collection<String> hostIds, Deadline deadline) {
         requireApplicationGroup(groupId);
         lifecycle.checks.requireBootstrapAllowed(groupId);
         if (hostIds.isEmpty()) {
@@ -90,7 +89,7 @@ public record GroupCreator(
         hostIds.stream().sorted().forEachOrdered(hostId -> voters.put(voters.size() + 1L, hostId));
         GroupConfig config = GroupConfig.founding(groupId, 1, voters);
         ReplicaStarter.requireValidHosts(config);
-        Deadline deadline = new Deadline(requests, timeout);
+
         return deadline.retry(
                 "creating group " + groupId,
                 Outcome.UNKNOWN,

@@ -12,7 +12,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,13 +25,19 @@ import org.jspecify.annotations.Nullable;
  * admission, the expiry follows the time that calls take. Otherwise a slow host would get more work.
  */
 public final class CallPacer {
-    /** The least time for which a call that changes or checks a group keeps its slot. */
-    public static final Duration GROUP_SLOT = Duration.ofSeconds(1);
+    /** The least time for which a call keeps its slot, if it needs only some round trips. */
+    public static final Duration GROUP_SLOT = Duration.ofMillis(250);
+    /** The same for a call that makes other hosts read their state, for which they have a limited queue. */
+    public static final Duration STATE_SLOT = Duration.ofSeconds(30);
 
-    /** A slot lasts this many times as long as a typical call, and at most this many times its minimum. */
+    /** A slot lasts this many times as long as a typical call, unless its minimum is longer. */
     private static final int EXPIRY_FACTOR = 4;
     /** The number of calls over which {@link #typicalNs} is averaged. */
     private static final int SAMPLES = 16;
+
+    private static final long MAX_SAMPLE_NS = 1_000_000_000L;
+    /** Each expired slot lowers that average by this share, because only a call that ends can show a slow host. */
+    private static final int DECAY_DIVISOR = 64;
     /** The memory of a waiting call, with its arguments and futures. */
     private static final long CALL_BYTES = 512;
 
@@ -40,15 +45,14 @@ public final class CallPacer {
         final long groupId;
         final long deadlineNs;
         final Function<Duration, CompletableFuture<T>> work;
-        final Supplier<String> obstacle;
+
         long number;
         long startedNs;
 
-        Call(long groupId, long deadlineNs, Function<Duration, CompletableFuture<T>> work, Supplier<String> obstacle) {
+        Call(long groupId, long deadlineNs, Function<Duration, CompletableFuture<T>> work) {
             this.groupId = groupId;
             this.deadlineNs = deadlineNs;
             this.work = work;
-            this.obstacle = obstacle;
         }
     }
 
@@ -67,6 +71,9 @@ public final class CallPacer {
     /** Whether a thread is starting a call that has waited. No other call may pass it. */
     private boolean starting;
 
+    /** The calls that have started and not ended, with or without a slot. */
+    private int unfinished;
+
     private long lastNumber;
     private long typicalNs;
 
@@ -81,25 +88,18 @@ public final class CallPacer {
         this.alarm = new Alarm(requests, this::onAlarm);
     }
 
-    /** As {@link #run(long, Duration, Function, Supplier)}, for a call that knows of no obstacle. */
-    public <T extends @Nullable Object> CompletableFuture<T> run(
-            long groupId, Duration timeout, Function<Duration, CompletableFuture<T>> work) {
-        return run(groupId, timeout, work, () -> "");
-    }
-
     /**
      * Starts a call now, or in its turn. A call that ends while it waits has the outcome {@code NOT_APPLIED}.
      *
      * @param work gets the rest of the timeout, and must not block
-     * @param obstacle ends the message of a call that times out while it waits; empty, or a text that begins with "; "
      */
     public <T extends @Nullable Object> CompletableFuture<T> run(
-            long groupId, Duration timeout, Function<Duration, CompletableFuture<T>> work, Supplier<String> obstacle) {
+            long groupId, Duration timeout, Function<Duration, CompletableFuture<T>> work) {
         long timeoutNs = Request.timeoutNs(timeout);
         if (requests.refusal(timeoutNs) != null) {
             return work.apply(timeout); // it fails with its own error
         }
-        Call<T> call = new Call<>(groupId, requests.nowNs() + timeoutNs, work, obstacle);
+        Call<T> call = new Call<>(groupId, requests.nowNs() + timeoutNs, work);
         if (tryTakeSlotAtOnce(call)) {
             CompletableFuture<T> result = null;
             try {
@@ -119,6 +119,25 @@ public final class CallPacer {
         return call;
     }
 
+    /** A new future for the caller of {@code call}. Cancelling it drops the call, if that still waits for its turn. */
+    public static <T extends @Nullable Object> CompletableFuture<T> cancelling(CompletableFuture<?> call) {
+        return new CallerFuture<>() {
+            @Override
+            public boolean cancel(boolean mayInterruptIfRunning) {
+                boolean cancelled = super.cancel(mayInterruptIfRunning);
+                if (cancelled && call instanceof CallPacer.Call) {
+                    call.cancel(false);
+                }
+                return cancelled;
+            }
+        };
+    }
+
+    /** By how much calls should lengthen their pauses, so that those without a slot add no retries. At least 1. */
+    public synchronized int pauseFactor() {
+        return Math.max(1, unfinished / requests.maxPacedCalls());
+    }
+
     /** For the message of a timeout: empty, or a text that begins with "; ". */
     synchronized String describeQueue() {
         return waiting.isEmpty()
@@ -132,13 +151,15 @@ public final class CallPacer {
 
     private boolean tryTakeSlot(Call<?> call) {
         long nowNs = requests.nowNs();
-        if (running.size() >= requests.maxPacedCalls()) {
+        while (running.size() >= requests.maxPacedCalls()) {
             if (nextSlotNs(nowNs) - nowNs > 0) {
                 return false;
             }
             running.remove(running.iterator().next());
+            typicalNs -= typicalNs / DECAY_DIVISOR;
         }
         call.startedNs = nowNs;
+        unfinished++;
         return running.add(call);
     }
 
@@ -175,8 +196,9 @@ public final class CallPacer {
 
     private synchronized void freeSlot(Call<?> call, boolean isSample) {
         running.remove(call);
+        unfinished--;
         if (isSample) {
-            typicalNs += (Math.min(minSlotNs, requests.nowNs() - call.startedNs) - typicalNs) / SAMPLES;
+            typicalNs += (Math.min(MAX_SAMPLE_NS, requests.nowNs() - call.startedNs) - typicalNs) / SAMPLES;
         }
     }
 
@@ -251,7 +273,7 @@ public final class CallPacer {
         return new FlotillaException.DeadlineExceeded(
                 Outcome.NOT_APPLIED,
                 "the call for group " + call.groupId + " timed out before its turn, behind other " + kind
-                        + call.obstacle.get() + "; repeat it, with a timeout that covers the whole loop");
+                        + "; repeat it, with a timeout that covers the whole loop");
     }
 
     private static FlotillaException notStarted(FlotillaException refusal) {

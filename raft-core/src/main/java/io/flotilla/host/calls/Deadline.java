@@ -5,6 +5,7 @@ import io.flotilla.Outcome;
 import io.flotilla.request.Request;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -16,8 +17,15 @@ public final class Deadline {
 
     private final RequestIntake requests;
     private final long deadlineNs;
+    private final IntSupplier pauseFactor;
 
     public Deadline(RequestIntake requests, Duration timeout) {
+        this(requests, timeout, () -> 1);
+    }
+
+    /** @param pauseFactor see {@link CallPacer#pauseFactor} */
+    public Deadline(RequestIntake requests, Duration timeout, IntSupplier pauseFactor) {
+        this.pauseFactor = pauseFactor;
         this.requests = requests;
         this.deadlineNs = requests.nowNs() + Request.timeoutNs(timeout);
     }
@@ -54,20 +62,28 @@ public final class Deadline {
         if (refusal != null) {
             return CompletableFuture.failedFuture(refusal);
         }
-        return new Retries<>(requests, action, outcome, call).start(remaining().toNanos());
+        return new Retries<>(requests, pauseFactor, action, outcome, call)
+                .start(remaining().toNanos());
     }
 
     private static final class Retries<T extends @Nullable Object> extends RetryLoop<T> {
         private static final int MAX_DOUBLINGS = 5;
 
+        private final IntSupplier pauseFactor;
         private final String action;
         private final Outcome outcome;
         private final Supplier<CompletableFuture<T>> call;
         private @Nullable String reason;
         private @Nullable FlotillaException lastAttempt;
 
-        Retries(RequestIntake requests, String action, Outcome outcome, Supplier<CompletableFuture<T>> call) {
+        Retries(
+                RequestIntake requests,
+                IntSupplier pauseFactor,
+                String action,
+                Outcome outcome,
+                Supplier<CompletableFuture<T>> call) {
             super(requests, 0);
+            this.pauseFactor = pauseFactor;
             this.action = action;
             this.outcome = outcome;
             this.call = call;
@@ -82,7 +98,9 @@ public final class Deadline {
 
         @Override
         protected long pauseNs(int earlierFailures) {
-            return Math.min(FIRST_PAUSE_NS << Math.min(earlierFailures, MAX_DOUBLINGS), MAX_PAUSE_NS);
+            long pauseNs = Math.min(FIRST_PAUSE_NS << Math.min(earlierFailures, MAX_DOUBLINGS), MAX_PAUSE_NS);
+            // A longer pause than the remaining time would end the call before its deadline.
+            return Math.max(pauseNs, Math.min(pauseNs * pauseFactor.getAsInt(), remainingNs() - pauseNs));
         }
 
         @Override

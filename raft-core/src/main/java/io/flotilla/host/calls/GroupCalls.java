@@ -172,14 +172,13 @@ public final class GroupCalls implements SessionOpener {
         return callWithRetries(groupId, new GroupCall.UseFeature(feature, leaseMs), Effect.NONE_YET, timeout);
     }
 
-    /** Needs no message if the local replica knows that the group requires this version or a higher one. */
-    public CompletableFuture<@Nullable Void> requireVersion(long groupId, int version, Duration timeout) {
+    /** Whether this host runs, and its replica knows that the group requires this version or a higher one. */
+    public boolean isKnownToRequire(long groupId, int version) {
         ReplicaHandle handle = replicas.member(groupId);
         MembershipEntry committed = handle == null ? null : handle.committedMembership();
-        boolean known = committed != null && committed.membership().features().applicationVersion() >= version;
-        return known && requests.refusal(1) == null
-                ? CompletableFuture.completedFuture(null)
-                : useFeature(groupId, GroupFeatures.APPLICATION_VERSIONS, version, timeout);
+        return committed != null
+                && committed.membership().features().applicationVersion() >= version
+                && requests.refusal(1) == null;
     }
 
     /** The local replica, unless it is quarantined or waits for an upgrade of the application. */

@@ -16,9 +16,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Proposes commands through the sessions that a host or a client shares between its callers. Thread safe. */
 public final class HostSessions implements ManagedSessions {
-    /** Short, because the first write of a healthy group waits behind the sessions of groups without a quorum. */
-    private static final Duration OPENING_SLOT = Duration.ofMillis(250);
-
     private final RequestPort requests;
     private final SessionOpener opener;
     private final SessionPool forProposals;
@@ -32,7 +29,7 @@ public final class HostSessions implements ManagedSessions {
 
     public HostSessions(RequestPort requests, SessionOpener calls) {
         this.requests = requests;
-        CallPacer pacer = new CallPacer(requests, "openings of sessions", OPENING_SLOT);
+        CallPacer pacer = new CallPacer(requests, "openings of sessions", CallPacer.GROUP_SLOT);
         this.opener = (groupId, timeout) -> pacer.run(groupId, timeout, left -> calls.openSession(groupId, left));
         this.forProposals = new SessionPool(requests, opener, pacer::describeQueue);
         this.forPrepared = new SessionPool(requests, opener, pacer::describeQueue);

@@ -158,7 +158,7 @@ public final class RequestIntake implements RequestPort {
 
     @Override
     public int maxPacedCalls() {
-        return engine.limits().pacedRounds();
+        return engine.links().callsAtOnce(engine.limits().pacedRounds());
     }
 
     private void enqueue(Request request) {

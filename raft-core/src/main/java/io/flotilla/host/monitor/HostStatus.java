@@ -12,6 +12,7 @@ import io.flotilla.model.MemberRole;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ReplicaStatus;
 import io.flotilla.replica.ServingState;
+import io.flotilla.report.ProblemLines;
 import io.flotilla.spi.Transport;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -72,10 +73,10 @@ public final class HostStatus {
         return new HostHealth(
                 live,
                 ready && unready.isEmpty(),
-                problems(missing, unready),
+                ProblemLines.summarize(problems(missing, unready)),
                 Objects.requireNonNullElse(engine.fatalFailure(), ""),
                 unready,
-                missing,
+                ProblemLines.summarize(missing),
                 ready);
     }
 

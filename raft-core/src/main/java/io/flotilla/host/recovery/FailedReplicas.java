@@ -150,7 +150,8 @@ public final class FailedReplicas {
                 }
             } else if (watch.removedId == entry.group.replicaId()) {
                 watch.removedId = 0;
-                LOG.info("{} is not running and was removed from its group; deleting it", entry.key());
+                String line = entry.key() + " is not running and was removed from its group; deleting it";
+                host.engine().groupLog().info(LOG, entry.group.groupId(), line);
                 var unused = host.lifecycle()
                         .slots
                         .deleteRemoved(entry.key()); // after a failure, the next query leads here again

@@ -322,7 +322,7 @@ final class Rebuild {
                 throw Deadline.notYet("the call has timed out");
             }
             if (role == null) {
-                LOG.info("{} is being rebuilt from its group", old);
+                host.engine().groupLog().info(LOG, old.groupId(), old + " is being rebuilt from its group");
             }
             role = target;
             // Saved under the lock, so that the write cannot follow the deletion by end.

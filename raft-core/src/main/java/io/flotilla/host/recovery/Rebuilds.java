@@ -152,6 +152,11 @@ public final class Rebuilds {
         return new Rebuild(host, guard, failed, entry.settings, entry.group.groupUid(), null, false, true);
     }
 
+    /** Whether another call for the group would only wait for a rebuild. */
+    public synchronized boolean isRunning(long groupId) {
+        return runs.containsKey(groupId);
+    }
+
     /** The groups whose rebuild has begun. */
     public synchronized List<Long> begunGroups() {
         return runs.values().stream()
@@ -279,8 +284,9 @@ public final class Rebuilds {
         FlotillaException failure = step.<@Nullable FlotillaException>handle(
                         (done, cause) -> cause == null ? null : Futures.toFlotillaException(cause))
                 .join();
+        ReplicaKey old = run.rebuild.old;
         if (failure == null && step.join()) {
-            LOG.info("{} was replaced by a fresh copy", run.rebuild.old);
+            host.engine().groupLog().info(LOG, old.groupId(), old + " was replaced by a fresh copy");
             var unused = run.rebuild.end();
             answer(run, null, answers);
             return true;
@@ -289,7 +295,9 @@ public final class Rebuilds {
         if (failure instanceof FlotillaException.InvalidRequest
                 || failure instanceof FlotillaException.GroupDestroyed
                 || (failure instanceof FlotillaException.Unsupported && !run.rebuild.hasBegun())) {
-            LOG.warn("the rebuild of {} has ended: {}", run.rebuild.old, failure.getMessage());
+            host.engine()
+                    .groupLog()
+                    .warn(LOG, old.groupId(), "the rebuild of " + old + " has ended: " + failure.getMessage());
             var unused = run.rebuild.end();
             answer(
                     run,
@@ -305,7 +313,10 @@ public final class Rebuilds {
                 : failure instanceof FlotillaException.UnknownGroup
                         ? "no connected host runs a replica of the group"
                         : String.valueOf(failure.getMessage());
-        run.pauseNs = failure == null ? 0 : Math.min(Math.max(FIRST_PAUSE_NS, 2 * run.pauseNs), MAX_PAUSE_NS);
+        // The more rebuilds wait, the longer each pauses, so that their retries together have a fixed cost.
+        long maxPauseNs =
+                MAX_PAUSE_NS * Math.max(1, runs.size() / host.requests().maxPacedCalls());
+        run.pauseNs = failure == null ? 0 : Math.min(Math.max(FIRST_PAUSE_NS, 2 * run.pauseNs), maxPauseNs);
         // Two rebuilds of one group see each other leave, and must not keep trying at the same moments.
         run.stepAtNs = host.nowNs() + run.pauseNs - run.pauseNs * (run.rebuild.old.replicaId() % 7) / 14;
         return false;
@@ -313,10 +324,8 @@ public final class Rebuilds {
 
     /** Fails the callers whose deadline has passed. Returns whether that has ended the run. */
     private boolean expireCallers(Run run, long nowNs, List<Runnable> answers) {
-        List<Caller> late = run.callers.stream()
-                .filter(caller -> nowNs - caller.deadlineNs >= 0)
-                .toList();
-        run.callers.removeAll(late);
+        List<Caller> late = new ArrayList<>(0);
+        run.callers.removeIf(caller -> nowNs - caller.deadlineNs >= 0 && late.add(caller));
         boolean cancelled = run.callers.isEmpty() && run.rebuild.tryCancel();
         for (Caller caller : late) {
             ReplicaKey key = run.rebuild.old;

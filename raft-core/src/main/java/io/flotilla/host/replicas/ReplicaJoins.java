@@ -9,6 +9,7 @@ import io.flotilla.statemachine.StateMachineFactory;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Starts the replicas to which leaders invite this host, if the application or its resolver wants them. Thread safe.
@@ -52,14 +53,13 @@ public final class ReplicaJoins {
                     lifecycle.starter.prepareInvited(
                             invitation, group, slot.factory, () -> lifecycle.slots.isCancelled(slot)));
             engine.onJoined();
-            LOG.info(
-                    "[{}:{}] is joining its group, invited by host {}",
-                    groupId,
-                    invitation.replicaId(),
-                    invitation.leaderHost());
+            String line = "[" + groupId + ":" + invitation.replicaId() + "] is joining its group, invited by host "
+                    + invitation.leaderHost();
+            engine.groupLog().info(LOG, groupId, line);
         } catch (FlotillaException e) {
             if (lifecycle.slots.onJoinFailed(groupId, slot, String.valueOf(e.getMessage()))) {
-                LOG.error("cannot join group {}, and will retry: {}", groupId, e.getMessage(), e);
+                String line = "cannot join group " + groupId + ", and will retry: " + e.getMessage();
+                engine.groupLog().log(LOG, Level.ERROR, groupId, line, e);
             }
         } finally {
             lifecycle.slots.endOpening(join.opening());
@@ -90,7 +90,8 @@ public final class ReplicaJoins {
             lifecycle.slots.addResolved(settings, factory);
         } catch (Throwable e) { // user code may throw anything
             if (failures.onJoinFailed(groupId, "the resolver failed, so the invitation is declined: " + e)) {
-                LOG.warn("the resolver failed for group {}, so its invitation is declined: {}", groupId, e.toString());
+                String line = "the resolver failed for group " + groupId + ", so its invitation is declined: " + e;
+                engine.groupLog().warn(LOG, groupId, line);
             }
         }
     }

@@ -21,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Starts the replicas of a host, and opens their state machines. That happens outside the lock of {@link ReplicaSlots},
@@ -190,10 +191,11 @@ public final class ReplicaLifecycle {
             slots.activate(
                     slot,
                     starter.prepareInstalled(entry, handle, slot.factory, next, meter, () -> slots.isCancelled(slot)));
-            LOG.info("{} installed a snapshot", handle.key());
+            engine.groupLog().info(LOG, handle.key().groupId(), handle.key() + " installed a snapshot");
         } catch (FlotillaException e) {
             if (!slots.isCancelled(slot)) {
-                LOG.error("{} failed to install a snapshot and will retry: {}", handle.key(), e.getMessage(), e);
+                String line = handle.key() + " failed to install a snapshot and will retry: " + e.getMessage();
+                engine.groupLog().log(LOG, Level.ERROR, handle.key().groupId(), line, e);
                 slots.onInstallFailed(groupId, slot, String.valueOf(e.getMessage()));
                 engine.workers()
                         .get(handle.worker())

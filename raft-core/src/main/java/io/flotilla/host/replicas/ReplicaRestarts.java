@@ -100,7 +100,8 @@ public final class ReplicaRestarts {
                 lifecycle.start(reopening.settings(), reopening.factory(), null, null, meter);
             }
         } catch (FlotillaException e) {
-            LOG.error("the replica of group {} cannot be restarted: {}", groupId, e.getMessage());
+            engine.groupLog()
+                    .error(LOG, groupId, "the replica of group " + groupId + " cannot be restarted: " + e.getMessage());
             lifecycle.slots.onReopeningFailed(reopening, e);
         }
     }

@@ -292,7 +292,7 @@ public final class ReplicaStarter {
         }
         String quarantine = entry.quarantine;
         if (quarantine != null) {
-            LOG.error("{} is quarantined: {}", entry.key(), quarantine);
+            engine.groupLog().error(LOG, entry.group.groupId(), entry.key() + " is quarantined: " + quarantine);
             ReplicaHandle handle = createHandle(
                     entry.settings, entry.group, new ReplicaMachine(new NoMachine(factory.kind(), quarantine), 0));
             handle.restoreTerm(state.hardState().term());
@@ -363,7 +363,8 @@ public final class ReplicaStarter {
     /** Prepares a replica that only votes and stores. */
     private Prepared withoutStateMachine(
             ReplicaCatalog.Entry entry, GroupConfig group, InitialState state, String reason, List<String> waitFor) {
-        LOG.warn("{} votes and stores, but applies nothing: {}", entry.key(), reason);
+        engine.groupLog()
+                .warn(LOG, entry.group.groupId(), entry.key() + " votes and stores, but applies nothing: " + reason);
         SnapshotRecord snapshot = entry.snapshot;
         long covered = Math.max(state.terms().firstIndex() - 1, snapshot == null ? 0 : snapshot.index());
         NoMachine none = new NoMachine(StateMachineKind.ofCode(entry.group.kindCode()), reason);

@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Deletes the directory of a deleted replica, and calls {@link ReplicaResolver#deleteState} for any other data.
@@ -123,7 +124,8 @@ public final class StateCleanup {
             }
         } catch (Throwable e) { // user code may throw anything
             if (onFailed(key, e.toString()) == 1) {
-                LOG.error("{} ReplicaResolver.deleteState failed, and is called again", key, e);
+                String line = key + " ReplicaResolver.deleteState failed, and is called again";
+                engine.groupLog().log(LOG, Level.ERROR, key.groupId(), line, e);
             }
             failureListener.run();
         }

@@ -122,6 +122,11 @@ class EpisodeTest {
     }
 
     @Test
+    void loopsOverAllGroupsEndAndWaitWithoutSteps() {
+        forEachSeed((SEEDS + 2) / 3, Loops::run);
+    }
+
+    @Test
     void onlyUnneededPeersAreForgotten() {
         forEachSeed(ForgottenPeers::run);
     }

@@ -39,6 +39,7 @@ public final class Episodes {
             new Row(4, 3, single("slow lookups", SlowLookups::run)),
             new Row(16, 4, single("an outage on thin links", ThinLinkOutage::run)),
             new Row(8, 5, kinds(IncompleteBatches.Kind.values(), IncompleteBatches::run)),
+            new Row(8, 4, single("loops over all groups", Loops::run)),
             new Row(8, 6, single("forgotten peers", ForgottenPeers::run)),
             new Row(4, 2, single("edited initial members", EditedMembers::run)),
             new Row(4, 1, single("a rolling restart", RollingRestart::run)),

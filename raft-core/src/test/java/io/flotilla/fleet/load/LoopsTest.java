@@ -1,0 +1,183 @@
+package io.flotilla.fleet.load;
+
+import static io.flotilla.fleet.Fleet.COMMAND;
+import static io.flotilla.fleet.Fleet.LONG;
+import static io.flotilla.fleet.Fleet.SHORT;
+import static io.flotilla.fleet.Fleet.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Groups;
+import io.flotilla.Outcome;
+import io.flotilla.config.EngineConfig;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.engine.runtime.InternalLimits;
+import io.flotilla.fleet.Fleet;
+import io.flotilla.model.Membership;
+import io.flotilla.sim.Setting;
+import io.flotilla.sim.Shape;
+import io.flotilla.sim.Stage;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongFunction;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Plain loops over 24 groups on h1 to h3, of which four calls run at once. h4 is down. */
+@Tag("slow")
+class LoopsTest {
+    private static final int GROUPS = 24;
+    private static final int SLOTS = 4;
+
+    private final Fleet fleet = Fleet.on(
+            new Stage(
+                    Shape.plain().with(Setting.HOSTS, 4),
+                    7,
+                    EngineConfig.DEFAULT.withMaxBytesInMemory(4 << 20),
+                    Fleet.limits(4 * SLOTS, InternalLimits.PRODUCTION.groupsInProgress())),
+            GROUPS);
+    private final Groups groups;
+
+    LoopsTest() {
+        fleet.startAll();
+        fleet.awaitReady();
+        groups = fleet.host(1).groups();
+    }
+
+    private <T> List<CompletableFuture<T>> loop(LongFunction<CompletableFuture<T>> call) {
+        return fleet.ids().mapToObj(call).toList();
+    }
+
+    private List<CompletableFuture<Membership>> addToAll(Duration timeout) {
+        return loop(group -> groups.addMember(group, "h4", "", timeout));
+    }
+
+    private long groupsWithLearner() {
+        return fleet.ids()
+                .filter(group -> !groups.info(group).membership().learners().isEmpty())
+                .count();
+    }
+
+    @Test
+    void changesThatWaitForAHostGiveUpTheirSlots() {
+        List<CompletableFuture<Membership>> added = addToAll(LONG);
+
+        fleet.stage.runFor(200);
+        assertThat(groupsWithLearner()).isEqualTo(SLOTS);
+        fleet.until(() -> groupsWithLearner() == GROUPS);
+
+        fleet.stage.start("h4");
+        fleet.ids()
+                .forEach(group -> fleet.host(4).startReplica(GroupConfig.joining(group), fleet.factory("h4", group)));
+        added.forEach(call -> assertThat(fleet.await(call).voters()).containsValue("h4"));
+    }
+
+    @Test
+    void otherKindsOfCallsPassALoop() {
+        addToAll(LONG);
+
+        List<CompletableFuture<?>> others =
+                List.of(fleet.host(1).sessions().propose(GROUPS, COMMAND, SHORT), groups.snapshot(GROUPS, SHORT));
+
+        others.forEach(fleet::await);
+    }
+
+    @Test
+    void callsForAGroupKeepTheirOrderInTheQueue() {
+        addToAll(LONG);
+
+        loop(group -> groups.removeMember(group, "h4", LONG)).forEach(call -> {
+            fleet.until(call::isDone, LONG.toMillis());
+            assertThat(call.join().hasHost("h4")).isFalse();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "h2:1", "nowhere:1"})
+    void misspelledHostFailsEachCallByItsDeadlineAndCanBeRemoved(String address) {
+        Duration timeout = Duration.ofMillis(900);
+        List<CompletableFuture<Membership>> added = loop(group -> groups.addMember(group, "h4", address, timeout));
+
+        fleet.stage.runFor(timeout.toMillis() + 50);
+
+        assertThat(added).allMatch(CompletableFuture::isDone);
+        added.forEach(call -> assertThat(fleet.failure(call))
+                .isInstanceOf(FlotillaException.DeadlineExceeded.class)
+                .hasMessageContainingAll("host h4 is not connected", "check its id and its address"));
+        fleet.assertFails(added.get(0), FlotillaException.DeadlineExceeded.class, Outcome.UNKNOWN);
+        fleet.assertFails(added.get(GROUPS - 1), FlotillaException.DeadlineExceeded.class, Outcome.NOT_APPLIED);
+        fleet.stage.runFor(15_000);
+        for (CompletableFuture<Membership> removed : loop(group -> groups.removeMember(group, "h4", TIMEOUT))) {
+            Throwable failure = fleet.failure(removed);
+            assertThat(failure == null || failure instanceof FlotillaException.InvalidRequest)
+                    .isTrue();
+        }
+        fleet.stage.runFor(1_000);
+        assertThat(groupsWithLearner()).isZero();
+    }
+
+    @Test
+    void cancelledCallNeverStarts() {
+        addToAll(LONG).subList(SLOTS, GROUPS).forEach(call -> call.cancel(false));
+
+        fleet.stage.runFor(10_000);
+
+        assertThat(groupsWithLearner()).isEqualTo(SLOTS);
+    }
+
+    @Test
+    void waitingCallsAreBoundedAndEndWithTheHost() {
+        List<CompletableFuture<Membership>> added = IntStream.range(0, 3_000)
+                .mapToObj(i -> groups.addMember(1, "h4", "", LONG))
+                .toList();
+
+        fleet.assertFails(added.get(2_999), FlotillaException.Busy.class, Outcome.NOT_APPLIED);
+        fleet.await(fleet.host(1).propose(2, COMMAND, TIMEOUT));
+        fleet.host(1).close();
+        assertThat(added).allMatch(CompletableFuture::isDone);
+        fleet.assertFails(added.get(2_000), FlotillaException.Stopped.class, Outcome.NOT_APPLIED);
+    }
+
+    @Test
+    void longSeriesOfInvalidCallsFailsInTurn() {
+        addToAll(LONG);
+
+        List<CompletableFuture<Membership>> removed = IntStream.range(0, 2_000)
+                .mapToObj(i -> groups.removeMember(1, "h9", LONG))
+                .toList();
+
+        removed.forEach(call -> fleet.assertFails(call, FlotillaException.InvalidRequest.class, Outcome.NOT_APPLIED));
+    }
+
+    @Test
+    void repeatedLoopRebuildsEachReplicaOnce() {
+        List<CompletableFuture<?>> first = List.copyOf(loop(group -> groups.rebuild(group, LONG)));
+        List<CompletableFuture<?>> second = List.copyOf(loop(group -> groups.rebuild(group, LONG)));
+
+        first.forEach(fleet::await);
+        second.forEach(fleet::await);
+
+        assertThat(fleet.ids().map(group -> groups.info(group).replicaId())).containsOnly(4L);
+    }
+
+    @Test
+    void deadPeerIsOneProblemForAllGroups() {
+        loop(group -> groups.transferLeadership(group, "h1", TIMEOUT)).forEach(fleet::await);
+        fleet.crash(3);
+        fleet.stage.runFor(15_000);
+
+        assertThat(fleet.host(1).health().problems())
+                .satisfiesExactly(
+                        host -> assertThat(host).startsWith("host h3 is not connected"),
+                        host -> assertThat(host).startsWith("host h4 is not connected"),
+                        replicas -> assertThat(replicas)
+                                .startsWith("[1:1] replica 3 has not responded")
+                                .endsWith("(and 23 more like it: groups 2, 3, 4, 5, 6, …)"));
+        assertThat(fleet.host(1).info().groups())
+                .allMatch(group -> group.status().contains("has not responded"));
+    }
+}
