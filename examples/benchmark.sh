@@ -12,6 +12,7 @@
 # benchmark.sh timers [--groups=100000]: measures the idle cost of timers and how late they fire; one JSON line.
 # benchmark.sh subscribe [--seconds=8]: measures how far a subscriber on a follower is behind the proposer; one JSON line.
 # benchmark.sh create [--groups=10000]: compares Groups.create with a bulk start of replicas; one JSON line.
+# benchmark.sh operations [--groups=10000]: runs each administrative call as a loop over all groups; one JSON line each.
 # benchmark.sh large [--payload=16777216]: measures large commands, and small writes beside them; one JSON line.
 # benchmark.sh service [process|failover|crowd|churn|status ...]: clients and the tool against server processes; JSON lines.
 # benchmark.sh store server|client ...: one process of the store- rows of compare.sh.
@@ -50,6 +51,7 @@ case "${1:-}" in
   timers) shift; main=TimerBench ;;
   subscribe) shift; main=SubscribeBench ;;
   create) shift; main=CreateBench ;;
+  operations) shift; main=OperationsBench ;;
   service) shift; main=ServiceBench ;;
   store) shift; main=ShardStore ;;
   large) shift; main=LargeBench ;;
