@@ -35,6 +35,7 @@ class EmbeddingPageTest {
     @Tag("long")
     void registeredGroupsSpreadOverAFourthHost(@TempDir Path directory) throws Exception {
         assertPrints(directory, freePorts(), "Grow", "groups: 12", "total of group 12, through d: 2");
+        assertPrints(directory, freePorts(), "AddToAll", "voters after the restart: [a, b, c, d]");
     }
 
     private static void assertPrints(Path directory, String ports, String program, String... lines) throws Exception {
