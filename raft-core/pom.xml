@@ -3,7 +3,7 @@
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
-  <parent><groupId>io.flotilla</groupId><artifactId>flotilla-parent</artifactId><version>0.10.0</version></parent>
+  <parent><groupId>io.flotilla</groupId><artifactId>flotilla-parent</artifactId><version>0.11.0</version></parent>
   <artifactId>flotilla-raft-core</artifactId>
   <name>Flotilla: core</name>
 
@@ -123,6 +123,66 @@
                   <threads>2</threads>
                   <timestampedReports>false</timestampedReports>
                   <outputFormats><param>XML</param><param>HTML</param></outputFormats>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- -Ppit,pit-properties judges the shrinking properties alone, with fewer tries, on the classes that decide. -->
+      <id>pit-properties</id>
+      <properties><protocol.tries>25</protocol.tries></properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.pitest</groupId>
+            <artifactId>pitest-maven</artifactId>
+            <executions>
+              <execution>
+                <id>pit</id>
+                <configuration>
+                  <targetClasses combine.self="override">
+                    <param>io.flotilla.raft.Election</param>
+                    <param>io.flotilla.raft.Candidate</param>
+                    <param>io.flotilla.raft.Tally</param>
+                    <param>io.flotilla.raft.Quorum</param>
+                    <param>io.flotilla.raft.Follower</param>
+                    <param>io.flotilla.raft.RaftLog</param>
+                    <param>io.flotilla.raft.Outbox</param>
+                    <param>io.flotilla.raft.Durability</param>
+                    <param>io.flotilla.raft.Leader</param>
+                    <param>io.flotilla.raft.Replication</param>
+                    <param>io.flotilla.raft.MembershipChange</param>
+                    <param>io.flotilla.raft.MembershipLog</param>
+                    <param>io.flotilla.raft.ReadIndex</param>
+                    <param>io.flotilla.raft.LeaderReads</param>
+                    <param>io.flotilla.raft.ForwardedReads</param>
+                    <param>io.flotilla.raft.LeaderLease</param>
+                    <param>io.flotilla.raft.LeaseClock</param>
+                    <param>io.flotilla.raft.DeferredInputs</param>
+                  </targetClasses>
+                  <targetTests combine.self="override"><param>io.flotilla.raft.ProtocolProperties</param></targetTests>
+                  <excludedTestClasses combine.self="override"/>
+                  <!-- These decide only what is reported, and how much is sent when. -->
+                  <excludedMethods>
+                    <param>reportGauges</param>
+                    <param>shrink</param>
+                    <param>missingVoters</param>
+                    <param>twoLeadersError</param>
+                    <param>quorumMessageBytes</param>
+                    <param>quorumSentIndex</param>
+                    <param>isCommitLagging</param>
+                    <param>isEveryoneUpToDate</param>
+                    <param>isQuiet</param>
+                    <param>heartbeats</param>
+                    <param>neededFrom</param>
+                  </excludedMethods>
+                  <includedGroups><param>shrinking</param></includedGroups>
+                  <jvmArgs><arg>-Dprotocol.tries=${protocol.tries}</arg><arg>-Dproperty.seed=${property.seed}</arg></jvmArgs>
+                  <timeoutConstant>1500</timeoutConstant>
+                  <parseSurefireConfig>false</parseSurefireConfig>
                 </configuration>
               </execution>
             </executions>

@@ -136,7 +136,12 @@ public record Membership(
 
     /** Returns whether a membership change is in progress: some member has not reached its target role. */
     public boolean isChanging() {
-        return isJoint() || members.values().stream().anyMatch(member -> member.role() != member.target());
+        for (Member member : members.values()) {
+            if (member.role() != member.target()) {
+                return true;
+            }
+        }
+        return isJoint();
     }
 
     /** Returns all members of the incoming (or only) configuration, replica id to host id. */

@@ -107,6 +107,11 @@ final class Leader extends Role {
         return hasNothingPending() && replication.isEveryoneUpToDate();
     }
 
+    /** Whether only entries are pending here, so that a report that commits none causes nothing else either. */
+    boolean isSteady() {
+        return !changing && hasNothingPending() && !removalNoticePending && !isCommitAwaited();
+    }
+
     /** See {@link MembershipChange#isBlocked}. */
     boolean isChangeBlocked() {
         return changing && change.isBlocked();

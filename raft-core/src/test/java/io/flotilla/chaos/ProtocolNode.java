@@ -12,16 +12,20 @@ import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.Message;
 import io.flotilla.model.Update;
+import io.flotilla.raft.DeferredInputs;
 import io.flotilla.raft.InitialState;
+import io.flotilla.raft.PeerView;
 import io.flotilla.raft.RaftConfig;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RaftObserver;
+import io.flotilla.raft.RoleKind;
 import io.flotilla.spi.RandomSource;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,8 +49,20 @@ public final class ProtocolNode {
     private final List<Update.ReadReady> reads = new ArrayList<>();
     private final List<Long> readsDropped = new ArrayList<>();
     private final List<Update.TransferEnded> transfers = new ArrayList<>();
+    private final List<Long> snapshotsWanted = new ArrayList<>();
+    private PeerView peers = PeerView.UNLIMITED;
     private RaftNode raft;
     private long nowNs;
+    /** The clock of leases. Unlike protocol time, it advances only together with the other replicas' clocks. */
+    private long realNs;
+
+    private DeferredInputs deferred;
+    private boolean hasDeferred;
+    private boolean isCommitDueScheduled;
+    /** The commit index at the last update. */
+    private long commit;
+
+    private long lastReadId = 1L << 40;
     private long appliedIndex;
     private long applyTo;
     private Message.@Nullable SnapshotOffer acceptedOffer;
@@ -73,6 +89,7 @@ public final class ProtocolNode {
         this.checks = checks;
         this.observer = observer;
         appliedIndex = disk.terms().firstIndex() - 1;
+        deferred = new DeferredInputs(config.key(), config.groupUid());
         raft = newRaft();
         settle();
     }
@@ -80,9 +97,71 @@ public final class ProtocolNode {
     /** Takes a message. */
     public void step(Message message) {
         checks.onInput(this, message);
+        if (tryDefer(message)) {
+            return;
+        }
+        replayOnALeader();
         raft.step(message, nowNs);
         settle();
         checks.onTaken(this, message);
+    }
+
+    /** Lets a steady replica defer its next inputs, as the engine does among many awake replicas. */
+    void trySteady() {
+        if (!isSteady()) {
+            hasDeferred = false;
+            isCommitDueScheduled = raft.wantsCommitDue();
+            raft.trySteady(deferred);
+        }
+    }
+
+    boolean isSteady() {
+        return deferred.isSteady();
+    }
+
+    boolean hasDeferred() {
+        return hasDeferred && isSteady();
+    }
+
+    private boolean tryDefer(Message message) {
+        LogWrite write = message instanceof Message.Replicate append ? deferred.tryDefer(append, nowNs) : null;
+        if (write != null) {
+            checks.onWrite(this, write);
+            writes.addLast(write);
+        }
+        boolean isDeferred = write != null
+                || (message instanceof Message.ReplicateAck ack && deferred.tryDefer(ack, isCommitDueScheduled, nowNs));
+        hasDeferred |= isDeferred;
+        return isDeferred;
+    }
+
+    private boolean tryDeferDurable(long writeId) {
+        if (!deferred.tryDeferDurable(writeId)) {
+            return false;
+        }
+        hasDeferred = true;
+        Message ack = deferred.takeAcknowledgement();
+        if (ack != null) {
+            checks.onSend(this, ack);
+            sent.add(ack);
+        }
+        return true;
+    }
+
+    /** Nobody may wait for a leader's deferred inputs: their replay alone must commit, apply and send nothing. */
+    private void replayOnALeader() {
+        if (hasDeferred() && raft.role() == RoleKind.LEADER) {
+            String before = commit + "/" + applyTo + "/" + sent.size();
+            boolean wasGathering = gathering;
+            gather(false);
+            gathering = wasGathering;
+            String after = commit + "/" + applyTo + "/" + sent.size();
+            Checks.expect(
+                    before.equals(after),
+                    this,
+                    "deferred an input that changes commit/apply/messages",
+                    before + " to " + after);
+        }
     }
 
     /** Takes a message that means nothing to it. Fails if anything at all came of it. */
@@ -101,6 +180,10 @@ public final class ProtocolNode {
     /** Takes a local input. */
     public void step(LocalInput input) {
         checks.onInput(this, input);
+        if (input instanceof LocalInput.Durable durable && tryDeferDurable(durable.writeId())) {
+            return;
+        }
+        replayOnALeader();
         raft.step(input, nowNs);
         settle();
         checks.onTaken(this, input);
@@ -112,6 +195,54 @@ public final class ProtocolNode {
         if (raft.nextDeadlineNs() - newNowNs <= 0) {
             step(new LocalInput.Tick());
         }
+    }
+
+    /** Time passes on both clocks, while the replica gets no tick. */
+    void elapse(long durationNs) {
+        nowNs += durationNs;
+        realNs += durationNs;
+    }
+
+    /** Call before an input. As in the engine, only a group with leases gets the real time. */
+    void observeClock() {
+        if (raft.usesLeases()) {
+            raft.observeClock(realNs);
+        }
+    }
+
+    /** Calls the protocol other than by an input. */
+    void use(Consumer<RaftNode> call) {
+        replayOnALeader();
+        call.accept(raft);
+        settle();
+    }
+
+    /** Serves a read by the lease. Returns false if there is no valid one. */
+    boolean readByLease() {
+        boolean served = raft.usesLeases() && raft.useLease(realNs);
+        if (served) {
+            checks.onLeaseRead(this, raft.commitIndex());
+        }
+        settle();
+        return served;
+    }
+
+    /** The engine starts the ids of each run at random, so here they fall with each restart. */
+    long nextReadId() {
+        return ++lastReadId;
+    }
+
+    void setPeers(PeerView newPeers) {
+        peers = newPeers;
+        raft.setPeers(peers);
+    }
+
+    /** All writes in flight become durable, with one notice. There must be one. */
+    void syncAll() {
+        while (writes.size() > 1) {
+            save(writes.removeFirst());
+        }
+        sync();
     }
 
     /** The oldest write in flight becomes durable. @return false if there is none */
@@ -171,6 +302,7 @@ public final class ProtocolNode {
         membershipWrites.clear();
         ranges.clear();
         sent.clear();
+        acceptedOffer = null;
         gathering = false;
         appliedIndex = applied;
         checks.onRestart(this, applied);
@@ -194,6 +326,17 @@ public final class ProtocolNode {
         settle();
     }
 
+    boolean hasAcceptedOffer() {
+        return acceptedOffer != null;
+    }
+
+    /** Takes the members for which the protocol has asked for a snapshot since the last call. */
+    List<Long> takeSnapshotsWanted() {
+        List<Long> taken = List.copyOf(snapshotsWanted);
+        snapshotsWanted.clear();
+        return taken;
+    }
+
     /** The last snapshot that the protocol has decided to fetch. There must be one. */
     public Message.SnapshotOffer acceptedOffer() {
         return requireNonNull(acceptedOffer, "no snapshot was accepted");
@@ -201,12 +344,16 @@ public final class ProtocolNode {
 
     /** Replaces the log with the accepted snapshot and restarts, as the engine does. */
     public void install(MembershipEntry snapshotMembership) {
-        LogStart start = new LogStart(acceptedOffer().index(), acceptedOffer().indexTerm());
+        Message.SnapshotOffer offer = acceptedOffer();
+        checks.onInstalling(this, offer);
+        LogStart start = new LogStart(offer.index(), offer.indexTerm());
         writes.forEach(this::save);
         disk.save(new LogWrite(
                 config.key(), config.groupUid(), disk.lastWriteId() + 1, null, start.index(), List.of(), 0, start));
         savedMemberships = List.of(snapshotMembership);
+        checks.onLogReplaced(this, start.index());
         restart(start.index());
+        checks.onInstalled(this, offer);
     }
 
     private RaftNode newRaft() {
@@ -216,7 +363,11 @@ public final class ProtocolNode {
 
     private RaftNode newRaft(InitialState start) {
         applyTo = appliedIndex;
-        return new RaftNode(config, start, random, observer, nowNs);
+        lastReadId -= 1 << 20;
+        deferred = new DeferredInputs(config.key(), config.groupUid());
+        RaftNode started = new RaftNode(config, start, random, observer, nowNs);
+        started.setPeers(peers);
+        return started;
     }
 
     /** True once the protocol has reported that the group has removed this replica. */
@@ -258,12 +409,14 @@ public final class ProtocolNode {
             acceptedOffer = update.snapshotOffer != null ? update.snapshotOffer : acceptedOffer;
             readsDropped.addAll(update.readsDropped);
             ranges.addAll(update.ranges);
+            snapshotsWanted.addAll(update.snapshotsWanted);
             Update.TransferEnded transfer = update.transfer;
             if (transfer != null) {
                 transfers.add(transfer);
             }
             checks.onUpdate(this, update);
             applyTo = update.applyTo;
+            commit = raft.commitIndex();
         }
     }
 
@@ -325,6 +478,10 @@ public final class ProtocolNode {
     /** The time that it knows. */
     public long nowNs() {
         return nowNs;
+    }
+
+    long realNs() {
+        return realNs;
     }
 
     /** The membership that it began with. */

@@ -20,6 +20,7 @@ class ReleasedProgramTest {
     private static final String RELEASE_07 = "a7d10047";
     private static final String RELEASE_08 = "eb7e2986";
     private static final String RELEASE_09 = "d6df9380";
+    private static final String RELEASE_010 = "d68df7ef";
 
     private final Path directory;
 
@@ -28,6 +29,17 @@ class ReleasedProgramTest {
     }
 
     @Test
+    void apiAndToolAnswerAsInRelease010() throws Exception {
+        assertThat(run(RELEASE_010)).contains("right: calls");
+    }
+
+    @Test
+    void dataOfRelease010IsKept() throws Exception {
+        assertThat(run(RELEASE_010, "check", directory.resolve("fixture"))).contains("right: check");
+    }
+
+    @Test
+    @Tag("release")
     void apiAndToolAnswerAsInRelease09() throws Exception {
         assertThat(run(RELEASE_09)).contains("right: calls");
     }
@@ -44,6 +56,7 @@ class ReleasedProgramTest {
     }
 
     @Test
+    @Tag("release")
     void dataOfRelease08IsKept() throws Exception {
         assertThat(run(RELEASE_08, "check", directory.resolve("fixture"))).contains("right: check");
     }
