@@ -41,7 +41,7 @@ public final class CallPacer {
     /** The memory of a waiting call, with its arguments and futures. */
     private static final long CALL_BYTES = 512;
 
-    private final class Call<T extends @Nullable Object> extends CallerFuture<T> {
+    private static final class Call<T extends @Nullable Object> extends CallerFuture<T> {
         final long groupId;
         final long deadlineNs;
         final Function<Duration, CompletableFuture<T>> work;

@@ -34,6 +34,9 @@ public final class OperationsBench {
 
     private static final long SAMPLE_MS = 5_000;
     private static final int OBSERVER = 3;
+    /** The operations on which no later one depends. */
+    private static final List<String> OPTIONAL =
+            List.of("first-write", "transfer", "snapshot", "check", "replace", "rebuild", "rolling-restart");
     /** A new group's first leader has this term. */
     private static final long FIRST_TERM = 2;
 
@@ -46,11 +49,15 @@ public final class OperationsBench {
     @Option(names = "--dir", description = "Data directory; emptied before the run. The hosts' logs stay in it.")
     private Path directory = Path.of("examples/target/benchmark").toAbsolutePath();
 
+    @Option(names = "--skip", split = ",", description = "Operations to leave out, for a shorter run.")
+    private List<String> skipped = List.of();
+
     private OperationsBench() {}
 
     private OperationsBench validated() {
         Flags.requireWithin("--groups", groups, 1, 50_000);
         Flags.requireWithin("--writes", writesPerSecond, 0, 100_000);
+ Flags.require(OPTIONAL.containsAll(skipped), "--skip takes only " + OPTIONAL + ", not " + skipped);
         return this;
     }
 
@@ -72,13 +79,14 @@ public final class OperationsBench {
             try (ClusterClient client = ClusterClient.open(ClientConfig.builder(Cluster.DEPLOYMENT, seeds, Wiring.tcp())
                             .build());
                     SteadyWrites writes = new SteadyWrites(client.sessions(), options.writesPerSecond)) {
-                new Run(options.groups, hosts, client, writes).all();
+                new Run(options, hosts, client, writes).all();
             }
         }
     }
 
     private static final class Run {
         private final int groups;
+ private final List<String> skipped;
         private final OperationsCluster hosts;
         private final ClusterClient client;
         private final SteadyWrites writes;
@@ -89,8 +97,8 @@ public final class OperationsBench {
         /** The hosts that the current operation stops, or expects to be down. */
         private List<String> downHosts = List.of();
 
-        Run(int groups, OperationsCluster hosts, ClusterClient client, SteadyWrites writes) {
-            this.groups = groups;
+        Run(OperationsBench options, OperationsCluster hosts, ClusterClient client, SteadyWrites writes) { this.groups = options.groups;
+ this.skipped = options.skipped;
             this.hosts = hosts;
             this.client = client;
             this.writes = writes;
@@ -116,13 +124,13 @@ public final class OperationsBench {
             measure("remove", () -> electing(ledBy(1), 1, "remove h1"));
             measure("replace", () -> electing(ledBy(2), OBSERVER, "replace h1 h3 h4"));
             measure("rebuild", () -> electing(ledBy(4), 4, "rebuild"));
-            downHosts = List.of("h1", "h3", "h4");
+            downHosts = members().stream().map(host -> "h" + host).toList();
             measure("rolling-restart", this::restartMembers);
             downHosts = List.of("h5");
             measureWaiting();
             downHosts = List.of();
             writeTo(LAST_GROUP + 1, STANDING_GROUPS);
-            measure("destroy", () -> hosts.loop(1, "destroy"));
+            measure("destroy", () -> hosts.loop(OBSERVER, "destroy"));
         }
 
         /** Also measures what those writes cost. */
@@ -151,9 +159,13 @@ public final class OperationsBench {
             return hosts.ask(host, "led").led();
         }
 
-        private Failures restartMembers() {
+        private List<Integer> members() {
+ return List.of(skipped.contains("replace") ? 2 : 1, 3, 4);
+}
+
+private Failures restartMembers() {
             Failures failures = Failures.NONE;
-            for (int host : List.of(1, 3, 4)) {
+            for (int host : members()) {
                 askedElections += ledBy(host);
                 failures = failures.plus(hosts.ask(host, "drain").failures());
                 hosts.stop(host);
@@ -166,8 +178,8 @@ public final class OperationsBench {
         /** Adds h5 before it runs. The writes pause while the cost of waiting is sampled. */
         private void measureWaiting() throws InterruptedException {
             measure("add-while-down", () -> {
-                hosts.ask(1, "add h5 " + hosts.address(5));
-                return hosts.ask(1, "learners").failures();
+                hosts.ask(OBSERVER, "add h5 " + hosts.address(5));
+                return hosts.ask(OBSERVER, "learners").failures();
             });
             writes.writeTo(0, 0);
             Thread.sleep(SLEEP_MS);
@@ -175,12 +187,15 @@ public final class OperationsBench {
             writes.writeTo(1, groups);
             measure("add-after-start", () -> {
                 hosts.start(5);
-                return hosts.ask(1, "join").failures();
+                return hosts.ask(OBSERVER, "join").failures();
             });
         }
 
         private void measure(String name, Supplier<Failures> operation) throws InterruptedException {
-            long terms = observed(hosts.figures()).terms();
+            if (skipped.contains(name)) {
+ return;
+}
+ long terms = observed(hosts.figures()).terms();
             long lines = hosts.logLines();
             askedElections = 0;
             long cpuNs = hosts.cpuNanos();
