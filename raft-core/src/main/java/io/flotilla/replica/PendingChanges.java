@@ -59,7 +59,7 @@ final class PendingChanges {
                 return false;
             }
         }
-        return true;
+        return calls.isEmpty() || seenCommitIndex == replica.raft().commitIndex();
     }
 
     /** The time until {@link #advance} has work without another input; {@code Long.MAX_VALUE} for never. */
