@@ -123,14 +123,7 @@ final class WorkerParts {
         lifecycle =
                 new Lifecycle(host, timers, groups, starting, writes, services, snapshotScheduler, counters, router);
         snapshotFetcher = new SnapshotFetcher(
-                context.transfers(),
-                inbox,
-                timers,
-                groups,
-                router,
-                context.links(),
-                lifecycle.installer(),
-                context.groupLog());
+                context.transfers(), inbox, timers, groups, router, context.links(), lifecycle.installer());
         hibernation = new Hibernation(
                 config,
                 context.limits(),

@@ -139,11 +139,6 @@ public final class LookupTask implements GroupWork {
         reads.forEach(read -> read.completeExceptionally(cause));
     }
 
-    /** Whether some read has not been taken by a thread yet. */
-    boolean hasWaitingReads() {
-        return next.get() < reads.size();
-    }
-
     /** Whether all reads were served, or moved to another task. */
     boolean isDone() {
         return done;

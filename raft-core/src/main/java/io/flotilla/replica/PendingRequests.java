@@ -2,7 +2,6 @@ package io.flotilla.replica;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
-import io.flotilla.config.Limits;
 import io.flotilla.model.EntryKind;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.LocalInput;
@@ -31,7 +30,7 @@ final class PendingRequests {
     /** A follower repeats its ReadIndex request after this long without a response. */
     private static final long READ_RETRY_NS = 300_000_000L;
 
-    /** The interval of the checks on reads that wait for a congested link, or behind a lookup. */
+    /** The interval of the checks on reads that wait for a congested link, and on requests in user code. */
     private static final long POLL_NS = 20_000_000L;
 
     /** The maximum number of reads that may wait at one replica. */
@@ -140,24 +139,15 @@ final class PendingRequests {
 
     /** When {@link #checkDeadlines}, which has just run, must run again; {@code Long.MAX_VALUE} for never. */
     long nextCheckNs(long nowNs, long protocolNowNs) {
-        long next = Math.min(nextPollNs(nowNs, protocolNowNs), proposals.nextDeadlineNs(nowNs));
+        long next = nextPollNs(nowNs, protocolNowNs);
         if (feed.hasCallers() || !lookups.isEmpty()) {
-            next = Math.min(next, nextCheckOfUserCodeNs(nowNs));
+            // Poll the deadlines of requests that user code is still handling.
+            return Math.min(next, nowNs + POLL_NS);
         }
+        next = Math.min(next, proposals.nextDeadlineNs(nowNs));
         next = Math.min(next, Math.min(reads.nextDeadlineNs(), indexedReads.nextDeadlineNs()));
         next = Math.min(next, Math.min(changes.nextDeadlineNs(), transfer == null ? next : transfer.deadlineNs()));
         return Math.min(next, PendingReads.earliestDeadlineNs(awaitingReady));
-    }
-
-    /** The first deadline of the requests that user code is handling, or a check for reads behind a slow lookup. */
-    private long nextCheckOfUserCodeNs(long nowNs) {
-        long latestNs = nowNs + Limits.MAX_TIMEOUT.toNanos();
-        List<Proposal> applying = new ArrayList<>(0);
-        List<ReadRequest> reading = new ArrayList<>(0);
-        feed.collectLate(latestNs, applying, reading);
-        lookups.forEach(lookup -> lookup.collectLate(latestNs, reading));
-        long next = Math.min(PendingReads.earliestDeadlineNs(applying), PendingReads.earliestDeadlineNs(reading));
-        return lookups.stream().anyMatch(LookupTask::hasWaitingReads) ? Math.min(next, nowNs + POLL_NS) : next;
     }
 
     /** Whether a request needs more than the application of its entry. */

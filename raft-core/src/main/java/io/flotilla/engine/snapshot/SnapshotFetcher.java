@@ -60,9 +60,8 @@ public final class SnapshotFetcher {
             ActiveReplicas groups,
             RequestRouter router,
             PeerLinks links,
-            SnapshotInstaller installs,
-            GroupLog log) {
-        this.log = log;
+            SnapshotInstaller installs) {
+        this.log = installs.groupLog();
         this.transfers = transfers;
         this.inbox = inbox;
         this.timers = timers;

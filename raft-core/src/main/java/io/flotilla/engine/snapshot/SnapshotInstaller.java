@@ -1,5 +1,6 @@
 package io.flotilla.engine.snapshot;
 
+import io.flotilla.report.GroupLog;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.RecordCodec;
@@ -114,6 +115,10 @@ public final class SnapshotInstaller {
         this.temporaryReplicas = temporaryReplicas;
         this.router = router;
         this.starting = starting;
+    }
+
+    GroupLog groupLog() {
+        return services.groupLog();
     }
 
     private @Nullable Install remove(long groupId) {
