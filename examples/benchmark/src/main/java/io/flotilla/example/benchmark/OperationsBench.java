@@ -57,7 +57,7 @@ public final class OperationsBench {
     private OperationsBench validated() {
         Flags.requireWithin("--groups", groups, 1, 50_000);
         Flags.requireWithin("--writes", writesPerSecond, 0, 100_000);
- Flags.require(OPTIONAL.containsAll(skipped), "--skip takes only " + OPTIONAL + ", not " + skipped);
+        Flags.require(OPTIONAL.containsAll(skipped), "--skip takes only " + OPTIONAL + ", not " + skipped);
         return this;
     }
 
@@ -86,7 +86,7 @@ public final class OperationsBench {
 
     private static final class Run {
         private final int groups;
- private final List<String> skipped;
+        private final List<String> skipped;
         private final OperationsCluster hosts;
         private final ClusterClient client;
         private final SteadyWrites writes;
@@ -97,8 +97,9 @@ public final class OperationsBench {
         /** The hosts that the current operation stops, or expects to be down. */
         private List<String> downHosts = List.of();
 
-        Run(OperationsBench options, OperationsCluster hosts, ClusterClient client, SteadyWrites writes) { this.groups = options.groups;
- this.skipped = options.skipped;
+        Run(OperationsBench options, OperationsCluster hosts, ClusterClient client, SteadyWrites writes) {
+            this.groups = options.groups;
+            this.skipped = options.skipped;
             this.hosts = hosts;
             this.client = client;
             this.writes = writes;
@@ -160,10 +161,10 @@ public final class OperationsBench {
         }
 
         private List<Integer> members() {
- return List.of(skipped.contains("replace") ? 2 : 1, 3, 4);
-}
+            return List.of(skipped.contains("replace") ? 2 : 1, 3, 4);
+        }
 
-private Failures restartMembers() {
+        private Failures restartMembers() {
             Failures failures = Failures.NONE;
             for (int host : members()) {
                 askedElections += ledBy(host);
