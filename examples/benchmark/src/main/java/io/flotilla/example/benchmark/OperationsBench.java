@@ -194,9 +194,9 @@ public final class OperationsBench {
 
         private void measure(String name, Supplier<Failures> operation) throws InterruptedException {
             if (skipped.contains(name)) {
- return;
-}
- long terms = observed(hosts.figures()).terms();
+                return;
+            }
+            long terms = observed(hosts.figures()).terms();
             long lines = hosts.logLines();
             askedElections = 0;
             long cpuNs = hosts.cpuNanos();
