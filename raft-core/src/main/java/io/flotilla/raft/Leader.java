@@ -109,12 +109,17 @@ final class Leader extends Role {
 
     /** Whether only entries are pending here, so that a report that commits none causes nothing else either. */
     boolean isSteady() {
-        return hasNothingPending() && !removalNoticePending && !isCommitAwaited();
+        return !changing && hasNothingPending() && !removalNoticePending && !isCommitAwaited();
     }
 
-    /** Whether no membership change, transfer or read is in progress. */
+    /** See {@link MembershipChange#isBlocked}. */
+    boolean isChangeBlocked() {
+        return changing && change.isBlocked();
+    }
+
+    /** Whether no transfer or read is in progress, and no membership change that can advance. */
     boolean hasNothingPending() {
-        return !changing && raft().transferTarget() == 0 && pendingReadRound() == 0;
+        return (!changing || change.isBlocked()) && raft().transferTarget() == 0 && pendingReadRound() == 0;
     }
 
     @Override
@@ -133,7 +138,7 @@ final class Leader extends Role {
     }
 
     Support.Heartbeats heartbeats() {
-        return changing || raft().transferTarget() != 0 || !supported
+        return (changing && !change.isBlocked()) || raft().transferTarget() != 0 || !supported
                 ? Support.Heartbeats.REGULAR
                 : Supporters.heartbeats(replication, raft().replicas());
     }
