@@ -452,22 +452,11 @@ public final class Replica extends Scheduled {
      * @param protocolDueNs see {@link SteadyState#protocolDueNs}
      */
     public void trySteady(long protocolDueNs) {
-        if (!hasNoWork()
-                || isInstalling()
-                || (requests != null && lastRole != RoleKind.LEADER && !requests.isEmpty())
-                || handle.hasSubscriptions()
-                || isStateDiskFull()
-                || awaitsSpace()
-                || lag.check()) {
-            return;
+        boolean awaitsApply = requests != null && lastRole != RoleKind.LEADER && !requests.isEmpty();
+        if (hasNoWork() && !awaitsApply) {
+            steady = steady == null ? new SteadyState(this, feed, lag, services) : steady;
+            steady.tryBegin(protocolDueNs);
         }
-        if (steady == null) {
-            steady = new SteadyState(this, services);
-        }
-        steady.setDeferrableTask(clock == null && feed.mayDeferTaskEnd() ? raft.applyTo() : 0, lag.lagsFromNs());
-        steady.protocolDueNs = protocolDueNs;
-        steady.sweepDueNs = Long.MAX_VALUE;
-        raft.trySteady(steady);
     }
 
     private boolean hasNoWork() {
@@ -480,24 +469,14 @@ public final class Replica extends Scheduled {
     }
 
     public boolean mayHaveDeferredInputs() {
-        return steady != null && (steady.isSteady() || steady.hasTask());
+        return steady != null && steady.mayHaveInputs();
     }
 
     /** Handles the deferred inputs, and schedules the replica for processing if there were any. */
     public void replay() {
-        if (steady != null && mayHaveDeferredInputs()) {
-            raft.replay();
-            if (steady.finishTask()) {
-                lag.onDeferredTaskEnd();
-                services.touch(this);
-            }
+        if (steady != null && steady.mayHaveInputs()) {
+            steady.replayAll();
         }
-    }
-
-    void onDeferredEntries(long heardNs) {
-        lag.onDeferredEntries();
-        sleep.onLeaderHeard();
-        sleep.onAppend(heardNs);
     }
 
     private void assertWorkIsMarked() {
@@ -747,18 +726,7 @@ public final class Replica extends Scheduled {
     /** Refreshes the status text. */
     public void publishStatus(long nowNs) {
         if (failure == null) {
-            String active = handle.isWitness() ? "witness" : raft.role().describe();
-            String role = isInstalling() ? "installing" : active;
-            String text = statusOverride == null && clock != null ? clock.problem() : statusOverride;
-            if (handle.awaitsUpgrade()) {
-                handle.publishRole("waiting", "waiting: " + handle.missingUpgrade());
-            } else {
-                handle.publishRole(
-                        role,
-                        text != null ? text : describeProgress(nowNs),
-                        status.isAdvancing(nowNs) && text == null && !lag.cannotServe());
-            }
-            handle.publishMatched(raft.matched());
+            status.publishRole(statusOverride == null && clock != null ? clock.problem() : statusOverride, lag, nowNs);
             handle.publishLogBytes(snapshots.bytesSinceSnapshot());
         }
     }

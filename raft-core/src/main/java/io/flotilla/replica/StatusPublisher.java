@@ -70,8 +70,26 @@ final class StatusPublisher {
         }
     }
 
+    /**
+     * Publishes the role, the status text and the match indexes.
+     *
+     * @param text replaces the usual text; null for none
+     */
+    void publishRole(@Nullable String text, LagMonitor lag, long nowNs) {
+        if (handle.awaitsUpgrade()) {
+            handle.publishRole("waiting", "waiting: " + handle.missingUpgrade());
+        } else {
+            String active = handle.isWitness() ? "witness" : raft.role().describe();
+            handle.publishRole(
+                    replica.isInstalling() ? "installing" : active,
+                    text != null ? text : replica.describeProgress(nowNs),
+                    isAdvancing(nowNs) && text == null && !lag.cannotServe());
+        }
+        handle.publishMatched(raft.matched());
+    }
+
     /** Whether the protocol has no fault, and has waited for nothing for an election timeout. Call it periodically. */
-    boolean isAdvancing(long nowNs) {
+    private boolean isAdvancing(long nowNs) {
         long index = raft.serving().awaitedIndex(nowNs);
         if (index != awaitedIndex) {
             awaitedIndex = index;

@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SteadyState extends DeferredInputs {
     private final Replica replica;
+    private final ApplyFeed feed;
+    private final LagMonitor lag;
     private final ReplicaServices services;
     private final long electionTimeoutNs;
 
@@ -26,9 +28,11 @@ public final class SteadyState extends DeferredInputs {
     private @Nullable ApplyTask endedTask;
     private long endedNs;
 
-    SteadyState(Replica replica, ReplicaServices services) {
+    SteadyState(Replica replica, ApplyFeed feed, LagMonitor lag, ReplicaServices services) {
         super(replica.key(), replica.groupUid());
         this.replica = replica;
+        this.feed = feed;
+        this.lag = lag;
         this.services = services;
         this.electionTimeoutNs = replica.electionTimeoutNs();
     }
@@ -37,9 +41,22 @@ public final class SteadyState extends DeferredInputs {
         return electionTimeoutNs;
     }
 
-    void setDeferrableTask(long lastIndex, long deadlineNs) {
-        deferrableIndex = lastIndex;
-        lagsFromNs = deadlineNs;
+    /** Makes the replica steady, unless a subscriber waits, or its state machine is installing, paused or behind. */
+    void tryBegin(long dueNs) {
+        if (replica.isInstalling()
+                || replica.handle().hasSubscriptions()
+                || replica.isStateDiskFull()
+                || replica.awaitsSpace()
+                || lag.check()) {
+            return;
+        }
+        deferrableIndex = replica.clock() == null && feed.mayDeferTaskEnd()
+                ? replica.raft().applyTo()
+                : 0;
+        lagsFromNs = lag.lagsFromNs();
+        protocolDueNs = dueNs;
+        sweepDueNs = Long.MAX_VALUE;
+        replica.raft().trySteady(this);
     }
 
     /**
@@ -60,26 +77,29 @@ public final class SteadyState extends DeferredInputs {
         return true;
     }
 
-    boolean hasTask() {
-        return endedTask != null;
+    boolean mayHaveInputs() {
+        return isSteady() || endedTask != null;
     }
 
-    /** Hands a deferred task back to the replica, with the time of its end. Returns false if there is none. */
-    boolean finishTask() {
+    /** Replays the protocol's inputs, and hands a deferred task back to the replica, with the time of its end. */
+    void replayAll() {
+        replica.raft().replay();
         ApplyTask task = endedTask;
-        if (task == null) {
-            return false;
+        if (task != null) {
+            endedTask = null;
+            replica.onApplied(task, endedNs);
+            lag.onDeferredTaskEnd();
+            services.touch(replica);
         }
-        endedTask = null;
-        replica.onApplied(task, endedNs);
-        return true;
     }
 
     /** A replay can begin inside any use of the protocol, so the replica does the rest when it is next processed. */
     @Override
     protected void onReplayed(boolean hadEntries, long heardNs) {
         if (hadEntries) {
-            replica.onDeferredEntries(heardNs);
+            lag.onDeferredEntries();
+            replica.sleep().onLeaderHeard();
+            replica.sleep().onAppend(heardNs);
         }
         services.touch(replica);
     }

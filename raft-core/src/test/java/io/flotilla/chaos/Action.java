@@ -95,7 +95,7 @@ public record Action(Kind kind, int replica, int argument) {
 
         /** Starts a linearizable read. */
         READ(Actor.REPLICA, Argument.NONE),
-        /** Saves a snapshot, and compacts the log: all applied entries, all but one, or as far as the protocol allows. */
+        /** Saves a snapshot, and compacts all applied entries, all but one, or as many as the protocol allows. */
         COMPACT(Actor.REPLICA, Argument.CHOICE),
         /** Installs the snapshot that the replica has accepted, if it still lacks the snapshot's last entry. */
         INSTALL(Actor.REPLICA, Argument.NONE),

@@ -131,7 +131,10 @@ final class ScheduleGenerator {
         return empty.with(actions);
     }
 
-    /** In a third of the periods, the leader is cut off, and most other replicas notice that at once. */
+    /**
+     * In a third of the periods, the leader is cut off, and most other replicas notice that at once. Some others begin
+     * with a lease read on the slowest clock.
+     */
     private void beginPeriod() {
         partition = random.nextBoolean() ? 0 : drawFew() | (1 << drawReplica());
         stalledDisks = random.nextBoolean() ? 0 : drawFew();
@@ -145,6 +148,9 @@ final class ScheduleGenerator {
             }
             planned.add(new Action(Kind.CAMPAIGN, drawReplica(), 0));
             planned.add(new Action(Kind.CAMPAIGN, drawReplica(), 0));
+        } else if (leader != null && LEASED.contains(start) && random.nextBoolean()) {
+            planned.add(new Action(Kind.ELAPSE, (int) leader.id(), drawArgument(Kind.ELAPSE)));
+            planned.add(new Action(Kind.LEASE_READ, (int) leader.id(), 0));
         }
     }
 

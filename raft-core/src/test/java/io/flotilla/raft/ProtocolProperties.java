@@ -31,7 +31,7 @@ import net.jqwik.api.statistics.Statistics;
 @PropertyDefaults(tries = 500, shrinking = ShrinkingMode.FULL, afterFailure = AfterFailureMode.PREVIOUS_SEED)
 class ProtocolProperties {
     private static final int STEPS = 5_000;
-    /** The rarest situation occurs in about 7% of the schedules, so hardly any seed falls below this share. */
+    /** The rarest situation occurs in about 9% of the schedules, so hardly any seed falls below this share. */
     private static final int MIN_PERCENT = 2;
 
     @Property

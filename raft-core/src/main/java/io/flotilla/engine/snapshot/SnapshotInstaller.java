@@ -1,6 +1,5 @@
 package io.flotilla.engine.snapshot;
 
-import io.flotilla.report.GroupLog;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.RecordCodec;
@@ -25,6 +24,7 @@ import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ReplicaServices;
 import io.flotilla.replica.WaitingLog;
+import io.flotilla.report.GroupLog;
 import io.flotilla.snapshot.SnapshotHeader;
 import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.spi.WriteBatch;

@@ -226,9 +226,7 @@ final class ReplicaTimers {
         int count = Math.min(fired.size(), TIMERS_PER_ITERATION);
         for (int i = 0; i < count; i++) {
             fire(fired.remove(), worker);
-            if (groups.steady().isEnabled()) {
-                groups.processIfBatchIsFull();
-            }
+            groups.steady().processIfBatchIsFull();
         }
         return count;
     }

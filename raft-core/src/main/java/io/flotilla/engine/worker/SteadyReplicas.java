@@ -45,8 +45,15 @@ public final class SteadyReplicas {
     }
 
     /** Groups are spread evenly over the workers, which share the CPU's largest cache. */
-    boolean isEnabled() {
+    private boolean isEnabled() {
         return (long) groups.awakeCount() * stepWorkers > limits.aboveAwake();
+    }
+
+    /** Call between requests and between timers. Their replays have brought the replicas into the CPU cache. */
+    public void processIfBatchIsFull() {
+        if (isEnabled()) {
+            groups.processIfBatchIsFull();
+        }
     }
 
     /** Lets a replica without pending work defer its next inputs. Call it last, because any use ends that state. */
