@@ -491,7 +491,6 @@ public final class Engine {
         return snapshots;
     }
 
-    /** The memory budget for the proposals of all groups. */
     public GroupLog groupLog() {
         return context.groupLog();
     }
@@ -500,6 +499,7 @@ public final class Engine {
         return context.limits();
     }
 
+    /** The memory budget for the proposals of all groups. */
     public RequestMemory memory() {
         return memory;
     }

@@ -192,17 +192,12 @@ public final class StepWorker implements EngineAgent {
 
     private int drainRequests() {
         int count = 0;
-        long lastGroupId = 0;
         while (count < REQUESTS_PER_ITERATION) {
             Request request = parts.admission.take();
             if (request == null) {
                 break;
             }
             routing = request;
-            if (request.groupId() != lastGroupId) {
-                groups.steady().processIfBatchIsFull(); // a group's consecutive proposals still share one block
-                lastGroupId = request.groupId();
-            }
             if (groups.find(request.groupId()) == null) {
                 drainControls(Integer.MAX_VALUE); // the command that starts the replica may still be queued
             }

@@ -49,7 +49,7 @@ public final class SteadyReplicas {
         return (long) groups.awakeCount() * stepWorkers > limits.aboveAwake();
     }
 
-    /** Call between requests and between timers. Their replays have brought the replicas into the CPU cache. */
+    /** Call between timers. Their replays have brought the replicas into the CPU cache. */
     public void processIfBatchIsFull() {
         if (isEnabled()) {
             groups.processIfBatchIsFull();

@@ -105,8 +105,12 @@ class SlowReadsTest {
 
         fleet.mute(1, 2);
         fleet.mute(1, 3);
+        var read = reader.apply(LONG);
 
-        assertAnsweredByAnotherHost(reader.apply(LONG));
+        // The election timeout is random, from one to two seconds. LEAVE_MS allows only for the shortest.
+        fleet.until(() -> fleet.host(2).leader(1).replicaId() > 1, LEAVE_MS);
+        assertThat(fleet.stage.runUntil(read::isDone, LEAVE_MS - 1_000)).isTrue();
+        assertAnsweredByAnotherHost(read);
     }
 
     /** The former leader claims to lead until it notices the loss of its quorum, long after the election. */
