@@ -18,6 +18,7 @@ import io.flotilla.engine.runtime.TaskPool;
 import io.flotilla.engine.snapshot.SnapshotResources;
 import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.replica.Completions;
+import io.flotilla.report.GroupLog;
 import io.flotilla.request.Measurements;
 import io.flotilla.request.MessageLimits;
 import io.flotilla.request.RequestMemory;
@@ -86,6 +87,7 @@ final class StillWorker {
                 GroupEvents.NONE,
                 new AddressBook("h1", "h1:1", new CapturedTransport(), new TreeMap<>(), new TreeMap<>()),
                 new DestroyedGroups(Map.of()),
-                Measurements.OFF);
+                Measurements.OFF,
+                new GroupLog(clock));
     }
 }
