@@ -258,6 +258,8 @@ public final class StepWorker implements EngineAgent {
             parts.lifecycle.installer().onReleased(released.handle());
         } else if (control instanceof Control.DamageChanged changed) {
             DamageMarks.onChanged(changed.handle(), groups, parts.writes);
+        } else if (control instanceof Control.Subscribed subscribed) {
+            groups.find(subscribed.groupId()); // replays
         } else if (control instanceof Control.Save save) {
             parts.records.save(save);
         } else if (control instanceof Control.SaveClocks save) {

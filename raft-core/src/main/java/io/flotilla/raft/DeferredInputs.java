@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>The copies are current. The protocol's state changes only through its {@code RaftNode}, and every method of
  *       the node replays first, except those that return the term, the role, the leader or the membership. No deferred
  *       input changes these four. So a vote, a truncation, a snapshot or a restart sees every deferred entry.
+ *       The views that the node returns, such as {@link Serving}, must not be kept across {@code trySteady}.
  *   <li>A deferred durable notice or acknowledgement gets an ordinary step later. To the protocol that is a slower disk
  *       or network, and Raft is safe under any timing. Only {@code Leader} commits by counting.
  *   <li>A follower stores an append here only if {@code Follower.onReplicate} would do nothing but append it: the
@@ -63,8 +64,8 @@ public class DeferredInputs {
     private long durableWriteId;
 
     /**
-     * The members that were sent the whole log, as {@link #bitOf bits}. The acknowledgement of any other replica can
-     * cause a message.
+     * The members that were sent the whole log, and the commit index that a read may await, as {@link #bitOf bits}.
+     * The acknowledgement of any other replica can cause a message.
      */
     private long fullySent;
 
@@ -87,6 +88,7 @@ public class DeferredInputs {
     private int blockCount;
     private int blockBytes;
     private int acknowledgedBlocks;
+    private int spareEntries = Integer.MAX_VALUE;
     private long lastIndex;
     private long lastWriteId;
 
@@ -110,6 +112,11 @@ public class DeferredInputs {
      * @param heardNs when the last of these arrived
      */
     protected void onReplayed(boolean hadEntries, long heardNs) {}
+
+    /** Limits the entries that a follower defers from now on, because the replay makes all of them due at once. */
+    protected final void limitEntries(int count) {
+        spareEntries = count;
+    }
 
     /** Copies the state of a protocol without an update. Returns false if the replica is not steady. */
     final boolean tryBegin(Raft raft) {
@@ -150,6 +157,7 @@ public class DeferredInputs {
             if (member != null) {
                 boolean isFullySent = member.state() == Progress.State.REPLICATE
                         && member.next() > lastIndex
+                        && member.sentCommit() >= leader.remoteReadIndex()
                         && !member.isRestoring();
                 fullySent |= isFullySent ? bitOf(member.id()) : 0;
                 reports += member.match() > commit ? 1 : 0;
@@ -218,6 +226,7 @@ public class DeferredInputs {
                 || block.kind() == EntryKind.MEMBERSHIP
                 || append.commit() < 0
                 || append.commit() > block.lastIndex() // a replica that catches up must measure its lag
+                || block.lastIndex() - lastIndex > spareEntries
                 || blockCount == MAX_BLOCKS
                 || block.length() > MAX_BYTES - blockBytes) {
             return null;
@@ -227,6 +236,7 @@ public class DeferredInputs {
         }
         blocks[blockCount++] = block;
         blockBytes += block.length();
+        spareEntries -= (int) (block.lastIndex() - lastIndex);
         lastIndex = block.lastIndex();
         commit = Math.max(commit, append.commit());
         heardNs = nowNs;

@@ -373,6 +373,10 @@ final class Leader extends Role {
         sendTimeoutNowIfReady();
     }
 
+    long remoteReadIndex() {
+        return remoteReadIndex;
+    }
+
     /** Whether a read on another replica may be waiting for the commit index. */
     boolean isCommitAwaited() {
         return remoteReadIndex > 0 && replication.isCommitLagging(remoteReadIndex);

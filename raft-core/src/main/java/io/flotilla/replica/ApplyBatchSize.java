@@ -23,12 +23,20 @@ final class ApplyBatchSize {
     /** The number of tasks that have used up their time since {@link #fixedNs} was measured. */
     private int longTasks;
 
+    private int entriesPerSlice;
+
     /** The maximum number of entries in the next task. */
     long next() {
         return longTasks >= LONG_TASKS_PER_PROBE ? 1 : limit;
     }
 
+    /** How many entries take one slice at the speed of the last task; 0 before the first. */
+    int entriesPerSlice() {
+        return entriesPerSlice;
+    }
+
     void onApplied(long entries, long durationNs) {
+        entriesPerSlice = (int) Math.min(MAX_ENTRIES, entries * SLICE_NS / Math.max(1, durationNs));
         if (entries == 1) {
             fixedNs = durationNs;
             longTasks = 0;

@@ -53,6 +53,9 @@ final class ApplyFeed {
     /** The stored bytes of the blocks in the running task. */
     private long taskBytes;
 
+    /** A copy, because a running task owns its batch size. */
+    private int entriesPerSlice;
+
     private boolean busy;
     /** While set, only lookups run: nothing is applied or synced. */
     private boolean paused;
@@ -170,6 +173,11 @@ final class ApplyFeed {
     /** False if {@link #submitNextTask} is sure to find no work. */
     boolean mayHaveTask(long wanted) {
         return wanted > applied || syncWanted || leaderEvents != null || preparations != null || !lookups.isEmpty();
+    }
+
+    /** See {@link ApplyBatchSize#entriesPerSlice}. */
+    int entriesPerSlice() {
+        return entriesPerSlice;
     }
 
     /** Whether only further entries can wait for the end of the running task, and that task holds little memory. */
@@ -378,6 +386,7 @@ final class ApplyFeed {
         boolean applies = !done.syncOnly && done.low < done.high;
         if (applies) {
             applied = done.high - 1;
+            entriesPerSlice = done.size.entriesPerSlice();
             replica.handle().limit().onProgress();
             if (done.run != null) {
                 appliedBytes += done.run.onApplied(replica.snapshots().retained()::onApplied);

@@ -68,12 +68,6 @@ final class ApplyLag {
         return nowNs + limitNs - roundAgeNs(nowNs);
     }
 
-    /** Ends a round whose entries were applied within the limit. */
-    void endRound() {
-        roundIndex = 0;
-        lastRoundNs = 0;
-    }
-
     boolean isWithinLimit(long lagNs) {
         return lagNs <= limitNs;
     }

@@ -96,9 +96,12 @@ final class LagMonitor {
         return lag.limitReachedNs(services.nowNs());
     }
 
-    /** Called after the end of a deferred task. The time since then is no lag of the state machine. */
-    void onDeferredTaskEnd() {
-        lag.endRound();
+    /**
+     * Measures as at the end of a deferred task, because the time since then is no lag of the state machine. The task
+     * had all entries that were then committed and stored.
+     */
+    void onDeferredTaskEnd(long endedNs) {
+        lag.update(replica.readableIndex(), replica.appliedIndex(), endedNs);
     }
 
     private void onLeaderCommit(long term, long commitIndex) {

@@ -8,6 +8,7 @@ import io.flotilla.model.LocalInput;
 import io.flotilla.model.Message;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.model.Update;
+import io.flotilla.raft.DeferredInputs;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.request.Proposal;
@@ -38,9 +39,9 @@ public final class Replica extends Scheduled {
     private final long groupUid;
     private final ReplicaHandle handle;
     private final RaftNode raft;
-    private final ReplicaServices services;
+    final ReplicaServices services;
     private MemberHosts hosts;
-    private final ApplyFeed feed;
+    final ApplyFeed feed;
     private final @Nullable GroupClock clock;
     private final @Nullable SpacePause space;
     private final ProposalBatcher batcher;
@@ -51,12 +52,13 @@ public final class Replica extends Scheduled {
     private final Snapshots snapshots;
     private @Nullable SnapshotOffers offers;
     private final StatusPublisher status;
-    private final LagMonitor lag;
+    final LagMonitor lag;
     /** Null until the replica first hands over its leadership. */
     private @Nullable HandOver handOver;
 
     /** Null until the replica is first steady, and while it sleeps. */
-    private @Nullable SteadyState steady;
+    @Nullable
+    DeferredInputs deferred;
 
     private final SleepState sleep = new SleepState();
     private RoleKind lastRole = RoleKind.FOLLOWER;
@@ -211,7 +213,7 @@ public final class Replica extends Scheduled {
         if (message.to() != replicaId) {
             return false;
         }
-        if (steadyState() == null && raft.leaderId() == 0) {
+        if (!isSteady() && raft.leaderId() == 0) {
             // Rebind the id, so that a faulty host cannot lock out a leader or a candidate by using its id first.
             hosts = hosts.withNonMemberMoved(message.from(), fromHost);
         }
@@ -446,37 +448,18 @@ public final class Replica extends Scheduled {
 
     // ---- deferred inputs --------------------------------------------------------------------------------------------
 
-    /**
-     * Lets the replica defer inputs until its next use, unless a caller, a subscriber or other work waits for them.
-     *
-     * @param protocolDueNs see {@link SteadyState#protocolDueNs}
-     */
-    public void trySteady(long protocolDueNs) {
-        boolean awaitsApply = requests != null && lastRole != RoleKind.LEADER && !requests.isEmpty();
-        if (hasNoWork() && !awaitsApply) {
-            steady = steady == null ? new SteadyState(this, feed, lag, services) : steady;
-            steady.tryBegin(protocolDueNs);
-        }
+    /** Whether a caller waits for this follower to apply entries. */
+    boolean awaitsApply() {
+        return requests != null && lastRole != RoleKind.LEADER && !requests.isEmpty();
     }
 
-    private boolean hasNoWork() {
+    boolean hasNoWork() {
         return !touched && isActive() && !isMarked(REQUESTS | SNAPSHOTS);
     }
 
-    /** Null unless the replica may defer an input now. */
-    public @Nullable SteadyState steadyState() {
-        return steady != null && hasNoWork() && steady.isSteady() ? steady : null;
-    }
-
-    public boolean mayHaveDeferredInputs() {
-        return steady != null && steady.mayHaveInputs();
-    }
-
-    /** Handles the deferred inputs, and schedules the replica for processing if there were any. */
-    public void replay() {
-        if (steady != null && steady.mayHaveInputs()) {
-            steady.replayAll();
-        }
+    /** Whether the replica may defer an input now. */
+    boolean isSteady() {
+        return deferred != null && hasNoWork() && deferred.isSteady();
     }
 
     private void assertWorkIsMarked() {
@@ -755,7 +738,7 @@ public final class Replica extends Scheduled {
             unmark(REQUESTS);
         }
         offers = null;
-        steady = null;
+        deferred = null;
         feed.shrink();
         raft.shrink();
     }

@@ -27,13 +27,14 @@ public final class SteadyState extends DeferredInputs {
 
     private @Nullable ApplyTask endedTask;
     private long endedNs;
+    private long endedClockNs;
 
-    SteadyState(Replica replica, ApplyFeed feed, LagMonitor lag, ReplicaServices services) {
+    private SteadyState(Replica replica) {
         super(replica.key(), replica.groupUid());
         this.replica = replica;
-        this.feed = feed;
-        this.lag = lag;
-        this.services = services;
+        this.feed = replica.feed;
+        this.lag = replica.lag;
+        this.services = replica.services;
         this.electionTimeoutNs = replica.electionTimeoutNs();
     }
 
@@ -41,8 +42,26 @@ public final class SteadyState extends DeferredInputs {
         return electionTimeoutNs;
     }
 
-    /** Makes the replica steady, unless a subscriber waits, or its state machine is installing, paused or behind. */
-    void tryBegin(long dueNs) {
+    /** Null unless the replica may defer an input now. */
+    public static @Nullable SteadyState of(Replica replica) {
+        return replica.isSteady() ? (SteadyState) replica.deferred : null;
+    }
+
+    /**
+     * Lets a replica defer inputs until its next use, unless a caller, a subscriber or other work waits for them, or
+     * its state machine is installing, paused or behind.
+     *
+     * @param dueNs see {@link #protocolDueNs}
+     */
+    public static void tryBegin(Replica replica, long dueNs) {
+        if (replica.hasNoWork() && !replica.awaitsApply()) {
+            SteadyState steady = replica.deferred instanceof SteadyState earlier ? earlier : new SteadyState(replica);
+            replica.deferred = steady;
+            steady.tryBegin(dueNs);
+        }
+    }
+
+    private void tryBegin(long dueNs) {
         if (replica.isInstalling()
                 || replica.handle().hasSubscriptions()
                 || replica.isStateDiskFull()
@@ -56,6 +75,7 @@ public final class SteadyState extends DeferredInputs {
         lagsFromNs = lag.lagsFromNs();
         protocolDueNs = dueNs;
         sweepDueNs = Long.MAX_VALUE;
+        limitEntries(feed.entriesPerSlice());
         replica.raft().trySteady(this);
     }
 
@@ -74,21 +94,29 @@ public final class SteadyState extends DeferredInputs {
         task.releasePermits(); // the callers have their results, and their next proposals may need the memory
         endedTask = task;
         endedNs = nowNs;
+        endedClockNs = services.nowNs();
         return true;
     }
 
-    boolean mayHaveInputs() {
-        return isSteady() || endedTask != null;
+    public static boolean mayHaveInputs(Replica replica) {
+        return replica.deferred instanceof SteadyState steady && (steady.isSteady() || steady.endedTask != null);
+    }
+
+    /** Handles a replica's deferred inputs, and schedules the replica for processing if there were any. */
+    public static void replay(Replica replica) {
+        if (replica.deferred instanceof SteadyState steady) {
+            steady.replayAll();
+        }
     }
 
     /** Replays the protocol's inputs, and hands a deferred task back to the replica, with the time of its end. */
-    void replayAll() {
+    private void replayAll() {
         replica.raft().replay();
         ApplyTask task = endedTask;
         if (task != null) {
             endedTask = null;
             replica.onApplied(task, endedNs);
-            lag.onDeferredTaskEnd();
+            lag.onDeferredTaskEnd(endedClockNs);
             services.touch(replica);
         }
     }

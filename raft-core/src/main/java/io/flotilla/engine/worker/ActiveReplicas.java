@@ -13,6 +13,7 @@ import io.flotilla.raft.ProtocolError;
 import io.flotilla.replica.ApplyTask;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.SleepState;
+import io.flotilla.replica.SteadyState;
 import java.util.ArrayList;
 import java.util.List;
 import org.agrona.collections.Long2ObjectHashMap;
@@ -347,7 +348,7 @@ public final class ActiveReplicas {
 
     /** Lets a steady replica handle its deferred inputs. */
     void replay(Replica replica) {
-        if (replica.mayHaveDeferredInputs()) {
+        if (SteadyState.mayHaveInputs(replica)) {
             runGuarded(replica, replica, (r, same, now) -> {});
         }
     }
@@ -363,7 +364,7 @@ public final class ActiveReplicas {
             hooks.wake(replica);
         }
         try {
-            replica.replay();
+            SteadyState.replay(replica);
             input.on(replica, argument, timers.protocolNowNs());
         } catch (ProtocolError
                 | CorruptBlockException

@@ -181,7 +181,7 @@ final class ReplicaTimers {
      * protocol's deadlines.
      */
     private boolean tryPostpone(Replica replica) {
-        SteadyState steady = replica.steadyState();
+        SteadyState steady = SteadyState.of(replica);
         if (steady == null) {
             return false;
         }

@@ -59,13 +59,13 @@ public final class SteadyReplicas {
     /** Lets a replica without pending work defer its next inputs. Call it last, because any use ends that state. */
     void onSettled(Replica replica) {
         if (isEnabled() && replica.sleep().isAwake()) {
-            replica.trySteady(groups.timers().protocolDueNs(replica));
+            SteadyState.tryBegin(replica, groups.timers().protocolDueNs(replica));
         }
     }
 
     /** Returns false if the message needs a step. Its sender must have been checked. */
     public boolean tryDefer(Replica replica, Message message, Output output) {
-        SteadyState steady = replica.steadyState();
+        SteadyState steady = SteadyState.of(replica);
         if (steady == null) {
             return false;
         }
@@ -92,7 +92,7 @@ public final class SteadyReplicas {
 
     /** Returns false if the notice needs a step. Otherwise, it sends a follower's acknowledgement at once. */
     public boolean tryDeferDurable(Replica replica, long writeId, Output output) {
-        SteadyState steady = replica.steadyState();
+        SteadyState steady = SteadyState.of(replica);
         if (steady == null || !steady.tryDeferDurable(writeId)) {
             return false;
         }
@@ -107,7 +107,7 @@ public final class SteadyReplicas {
     /** Returns false if the replica must handle the end of the task now. */
     boolean tryDefer(ApplyTask task) {
         Replica replica = task.replica();
-        SteadyState steady = replica.steadyState();
+        SteadyState steady = SteadyState.of(replica);
         if (steady == null || !steady.tryDefer(task, timers.protocolNowNs())) {
             return false;
         }

@@ -8,6 +8,7 @@ import io.flotilla.Routing;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.flow.Timings;
 import io.flotilla.engine.routing.RoutingErrors;
+import io.flotilla.engine.worker.Control;
 import io.flotilla.engine.worker.Inbox;
 import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.host.replicas.ReplicaLifecycle;
@@ -70,6 +71,13 @@ public final class RequestIntake implements RequestPort {
             return refuse(e);
         }
         return countAndOffer(new Proposal(groupId, EntryKind.COMMAND, copy, Request.timeoutNs(timeout), routing, 0));
+    }
+
+    /** Makes a replica apply the entries that it has deferred. Call after its subscription listener is set. */
+    public void onSubscribed(ReplicaHandle replica) {
+        engine.workers()
+                .get(replica.worker())
+                .submit(new Control.Subscribed(replica.key().groupId()));
     }
 
     private Proposal countAndOffer(Proposal proposal) {

@@ -77,6 +77,7 @@ final class LogServer {
         Watch(ReplicaHandle replica) {
             this.replica = replica;
             replica.setSubscriptionListener(this::onReplicaChanged);
+            requests.onSubscribed(replica);
         }
 
         /** Called on any thread. */

@@ -8,10 +8,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
 import io.flotilla.config.EngineConfig;
+import io.flotilla.config.GroupConfig;
 import io.flotilla.engine.runtime.InternalLimits.Deferral;
 import io.flotilla.fleet.Fleet;
+import io.flotilla.fleet.RecordingSubscriber;
+import io.flotilla.sim.Setting;
+import io.flotilla.sim.Shape;
+import io.flotilla.sim.Stage;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
@@ -110,6 +116,111 @@ class SteadyReplicasTest {
 
         assertThat(fleet.counter("deferred_appends")).isGreaterThan(fleet.writes());
         assertThat(fleet.counter("deferred_inputs")).isGreaterThan(fleet.writes() * 4);
+    }
+
+    private static Fleet ledByFirstHost(Deferral deferral) {
+        Fleet fleet = fleet(1, false, deferral);
+        fleet.await(fleet.host(1).transferLeadership(1, 1, TIMEOUT));
+        fleet.stage.runFor(1_500);
+        return fleet;
+    }
+
+    @Test
+    void followerThatFallsBehindOnAThinLinkIsNotReady() {
+        Fleet fleet = ledByFirstHost(Deferral.ALWAYS);
+        fleet.stage.world().network().setBandwidth(3, 1_000);
+        Random random = new Random(1);
+        for (int i = 0; i < 4_000; i++) {
+            byte[] command = new byte[2_000];
+            random.nextBytes(command);
+            var unused = fleet.host(1).propose(1, command, TIMEOUT);
+            fleet.stage.runFor(10);
+        }
+
+        assertThat(count(fleet, "h1") - count(fleet, "h3")).isGreaterThan(1_000);
+        assertThat(fleet.host(3).health().ready()).isFalse();
+    }
+
+    /** All groups but the first are busy. They are so many that they send no heartbeats, which would cause replays. */
+    private static Fleet busyFleet() {
+        EngineConfig engine = EngineConfig.DEFAULT.withWorkers(1, 4);
+        Shape shape = Shape.plain().with(Setting.UPDATE_US, 1).with(Setting.CPU_US, 0);
+        Fleet fleet = Fleet.on(new Stage(shape, 7, engine, PRODUCTION.withDeferral(Deferral.ALWAYS)), 80);
+        for (long replica = 1; replica <= 3; replica++) {
+            NodeHost host = fleet.stage.start("h" + replica);
+            for (long group = 1; group <= 80; group++) {
+                host.startReplica(
+                        GroupConfig.founding(group, replica, Fleet.MEMBERS).withElectionTimeoutMs(500),
+                        fleet.disk("h" + replica, group).factory());
+            }
+        }
+        fleet.awaitReady();
+        fleet.ids().forEach(group -> fleet.await(fleet.host(1).transferLeadership(group, 1, TIMEOUT)));
+        fleet.stage.runFor(1_500);
+        fleet.stage.setDelays(15);
+        fleet.ids().skip(1).forEach(group -> fleet.keepWriting(fleet.host(1), group));
+        fleet.stage.runFor(300);
+        return fleet;
+    }
+
+    @Test
+    void newSubscriberDoesNotWaitForTheSweep() {
+        Fleet fleet = busyFleet();
+        for (long group = 10; group < 15; group++) {
+            long index = fleet.host(1).info(group).commitIndex();
+            var subscriber = new RecordingSubscriber<>(fleet.host(3).reads().subscribe(group, index), 1);
+
+            fleet.stage.runFor(35);
+
+            assertThat(subscriber.items).hasSize(1);
+        }
+    }
+
+    @Test
+    void readOnTheSlowerFollowerDoesNotWaitForItsDeferredAcknowledgement() {
+        assertThat(readBetweenTwoWritesMs(Deferral.ALWAYS)).isLessThanOrEqualTo(readBetweenTwoWritesMs(NEVER) + 5);
+    }
+
+    private static long readBetweenTwoWritesMs(Deferral deferral) {
+        Fleet fleet = ledByFirstHost(deferral);
+        fleet.stage.setDelays(40);
+        fleet.stage.setDelay("h1", "h3", 50);
+        fleet.stage.setDelay("h3", "h1", 50);
+        for (int i = 0; i < 5; i++) {
+            fleet.write(1);
+        }
+        fleet.stage.runFor(300);
+        var first = fleet.host(1).propose(1, COMMAND, TIMEOUT);
+        fleet.stage.runFor(45);
+        long startMs = fleet.stage.nowMs();
+        var read = fleet.host(3).read(1, "count", TIMEOUT);
+        fleet.stage.runFor(33);
+        var second = fleet.host(1).propose(1, COMMAND, TIMEOUT);
+        fleet.await(read);
+        long readMs = fleet.stage.nowMs() - startMs;
+        fleet.await(CompletableFuture.allOf(first, second));
+        return readMs;
+    }
+
+    /** The state machine is busy for 75 % of the time, so a sweep of ten entries would look like a lag. */
+    @Test
+    void slowStateMachineThatKeepsUpShowsNoLag() {
+        Fleet fleet = busyFleet();
+        HOSTS.forEach(host -> slowDown(fleet, host));
+        for (int i = 0; i < 500; i++) {
+            var unused = fleet.host(1).propose(1, COMMAND, TIMEOUT);
+            fleet.stage.runFor(20);
+
+            assertThat(fleet.host(2).info(1).status()).isEqualTo("ok");
+            assertThat(fleet.host(3).info(1).status()).isEqualTo("ok");
+        }
+    }
+
+    private static void slowDown(Fleet fleet, String host) {
+        fleet.disk(host, 1).duringNextUpdate(() -> {
+            slowDown(fleet, host);
+            fleet.stage.block(host, 15);
+        });
     }
 
     @Test
