@@ -27,7 +27,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Hosts whose steady replicas defer their inputs, compared with hosts whose replicas take each in a step. */
-@Tag("slow")
+@Tag("long")
+@Tag("virtual")
 class SteadyReplicasTest {
     private static final Deferral NEVER = new Deferral(Integer.MAX_VALUE, true);
     private static final Deferral WITHOUT_THE_SWEEP = new Deferral(0, false);
