@@ -111,8 +111,10 @@ class SpaceTest extends Replicas {
         }
         stores.reclaim();
         assertThat(garbage(stores).lastRequestId()).isPositive();
+        // Not zero if the timer has begun the compaction, and scans have run beside it.
+        long before = garbage(stores).bytesIn(Span.ALL);
         replica.read(scan);
-        assertThat(garbage(stores).bytesIn(Span.ALL))
+        assertThat(garbage(stores).bytesIn(Span.ALL) - before)
                 .as("tombstones that a scan passes")
                 .isZero();
     }
