@@ -4,6 +4,7 @@ import static io.flotilla.engine.runtime.InternalLimits.PRODUCTION;
 import static io.flotilla.fleet.Fleet.COMMAND;
 import static io.flotilla.fleet.Fleet.HOSTS;
 import static io.flotilla.fleet.Fleet.TIMEOUT;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
@@ -44,7 +45,7 @@ class SteadyReplicasTest {
     }
 
     private static long count(Fleet fleet, String host) {
-        return ((Number) fleet.stage.host(host).staleRead(1, "count")).longValue();
+        return ((Number) requireNonNull(fleet.stage.host(host).staleRead(1, "count"))).longValue();
     }
 
     @ParameterizedTest
