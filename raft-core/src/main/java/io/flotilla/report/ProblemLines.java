@@ -14,6 +14,10 @@ public final class ProblemLines {
     /** How a line about one group begins: with the key of its replica, or with the group. */
     private static final Pattern GROUP = Pattern.compile("(?:\\[|group )(-?[0-9]+)[: ]");
 
+    /** The groups of placement and of the servers. A summary must not hide them, because all others depend on them. */
+    private static final List<String> SYSTEM_GROUPS =
+            List.of(Long.toString(Long.MAX_VALUE), Long.toString(Long.MAX_VALUE - 2));
+
     private ProblemLines() {}
 
     /** Merges the lines of more than five groups with the same cause into the first of them. Other lines stay. */
@@ -26,7 +30,7 @@ public final class ProblemLines {
         Cause others = new Cause();
         for (String line : lines) {
             Matcher group = GROUP.matcher(line);
-            boolean ofGroup = group.lookingAt();
+            boolean ofGroup = group.lookingAt() && !SYSTEM_GROUPS.contains(group.group(1));
             String key = ofGroup ? Cause.keyOf(line) : "";
             Cause cause = causes.get(key);
             if (!ofGroup || (cause == null && causes.size() < MAX_CAUSES)) {

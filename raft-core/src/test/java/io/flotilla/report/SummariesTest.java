@@ -47,6 +47,15 @@ class SummariesTest {
     }
 
     @Test
+    void systemGroupKeepsItsLine() {
+        String ofPlacement = "[" + Long.MAX_VALUE + ":1] has no leader";
+        List<String> problems = new ArrayList<>(lines(20, group -> "[" + group + ":1] has no leader"));
+        problems.add(ofPlacement);
+
+        assertThat(ProblemLines.summarize(problems)).hasSize(2).endsWith(ofPlacement);
+    }
+
+    @Test
     void fewGroupsAndOtherProblemsKeepTheirLines() {
         List<String> lines = new ArrayList<>(lines(5, group -> "[" + group + ":1] is behind"));
         lines.addAll(lines(40, host -> "host h" + host + " is not connected"));
