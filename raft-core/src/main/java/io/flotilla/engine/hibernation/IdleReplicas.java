@@ -152,8 +152,12 @@ final class IdleReplicas {
         return true;
     }
 
+    /** A leader whose change waits for a host that is down needs less time, because it keeps calling that host. */
     boolean hasIdleTimePassed(Replica replica) {
-        return timers.protocolNowNs() - replica.sleep().sinceNs() >= IDLE_TIMEOUTS * replica.electionTimeoutNs();
+        long idleNs = timers.protocolNowNs() - replica.sleep().sinceNs();
+        return idleNs >= IDLE_TIMEOUTS * replica.electionTimeoutNs()
+                || (idleNs >= replica.electionTimeoutNs()
+                        && replica.raft().support().isChangeBlocked());
     }
 
     private boolean isIdle(Replica replica) {

@@ -8,6 +8,7 @@ import io.flotilla.engine.identity.PeerLoads;
 import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.model.Member;
 import io.flotilla.replica.ReplicaHandle;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -28,6 +29,8 @@ final class LinkReporter {
 
     /** While all links are good, the memberships are searched for unknown hosts once in this many reports. */
     private static final int REPORTS_PER_SEARCH = 10;
+
+    private static final int SAMPLED_REPLICAS = 16;
 
     private final Engine engine;
     private final LocalReplicas replicas;
@@ -97,17 +100,24 @@ final class LinkReporter {
 
     /** Those of the hosts that have a member of a local group. The others need no link. */
     private Set<String> membersAmong(Set<String> hosts) {
+        if (hosts.isEmpty()) {
+            return Set.of();
+        }
+        // Most groups have the same members, so a host that stays down rarely costs a list of all replicas.
+        Set<String> members = membersAmong(hosts, replicas.sample(SAMPLED_REPLICAS));
+        return members.size() == hosts.size() ? members : membersAmong(hosts, replicas.all());
+    }
+
+    private static Set<String> membersAmong(Set<String> hosts, Collection<ReplicaHandle> handles) {
         Set<String> members = new TreeSet<>();
-        if (!hosts.isEmpty()) {
-            for (ReplicaHandle handle : replicas.all()) {
-                for (Member member : handle.membership().members().values()) {
-                    if (hosts.contains(member.hostId()) && !handle.isRemoved()) {
-                        members.add(member.hostId());
-                    }
+        for (ReplicaHandle handle : handles) {
+            for (Member member : handle.membership().members().values()) {
+                if (hosts.contains(member.hostId()) && !handle.isRemoved()) {
+                    members.add(member.hostId());
                 }
-                if (members.size() == hosts.size()) {
-                    break;
-                }
+            }
+            if (members.size() == hosts.size()) {
+                break;
             }
         }
         return members;

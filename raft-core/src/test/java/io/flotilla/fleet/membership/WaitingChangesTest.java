@@ -43,6 +43,19 @@ class WaitingChangesTest {
     }
 
     @Test
+    void leaderStopsCallingTheHostBeforeTheUsualIdleTime() {
+        fleet.stage.runFor(15_000);
+        CompletableFuture<Membership> added = fleet.host(1).groups().addMember(1, "h5", "", LONG);
+        fleet.stage.runFor(2_000);
+        long steps = fleet.counter("protocol_steps");
+
+        fleet.stage.runFor(900);
+
+        assertThat(fleet.counter("protocol_steps")).isEqualTo(steps);
+        assertThat(added).isNotDone();
+    }
+
+    @Test
     void additionContinuesAfterAPartitionThatBrokeNoConnection() {
         for (int member = 1; member <= 3; member++) {
             fleet.mute(member, 4);
