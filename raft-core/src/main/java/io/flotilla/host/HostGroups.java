@@ -131,7 +131,8 @@ public final class HostGroups implements Groups {
         return catchIntoFuture(() -> creationPacer.run(
                 groupId,
                 timeout,
-                left -> creator.createOn(groupId, hosts, new Deadline(requests, left, creationPacer::pauseFactor))));
+                left -> creator.createOn(groupId, hosts, new Deadline(requests, left, creationPacer::pauseFactor)),
+                () -> UnconnectedHosts.describe(engine, hosts)));
     }
 
     @Override
@@ -492,7 +493,9 @@ public final class HostGroups implements Groups {
         Objects.requireNonNull(hostId, "hostId");
         MembershipEdit edit = new MembershipEdit.OneHost(hostId, null);
         return catchIntoFuture(() -> changes.run(groupId, edit, timeout, left -> {
-            requests.requirePossibleMember(groupId, hostId);
+            if (!changes.isChanging(groupId)) { // the membership does not show a pending addition
+                requests.requirePossibleMember(groupId, hostId);
+            }
             return calls.changeMembership(groupId, edit, left);
         }));
     }

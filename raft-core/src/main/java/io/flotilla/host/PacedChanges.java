@@ -7,11 +7,11 @@ import io.flotilla.host.calls.RequestIntake;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEdit;
 import io.flotilla.request.Futures;
-import io.flotilla.spi.Transport;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class PacedChanges {
     private final Engine engine;
     private final CallPacer pacer;
+    private final Map<Long, Integer> unfinished = new ConcurrentHashMap<>();
 
     PacedChanges(Engine engine, RequestIntake requests) {
         this.engine = engine;
@@ -40,10 +41,12 @@ final class PacedChanges {
             MembershipEdit edit,
             Duration timeout,
             Function<Duration, CompletableFuture<Membership>> change) {
-        CompletableFuture<Membership> call = pacer.run(groupId, timeout, change);
+        CompletableFuture<Membership> call = pacer.run(groupId, timeout, left -> count(groupId, change.apply(left)));
         CompletableFuture<Membership> result = call.exceptionally(cause -> {
             FlotillaException failure = Futures.toFlotillaException(cause);
-            String hosts = failure instanceof FlotillaException.DeadlineExceeded ? describeHosts(edit) : "";
+            String hosts = failure instanceof FlotillaException.DeadlineExceeded
+                    ? UnconnectedHosts.describe(engine, requestedHosts(edit))
+                    : "";
             throw hosts.isEmpty()
                     ? failure
                     : new FlotillaException.DeadlineExceeded(failure.outcome(), failure.getMessage() + hosts);
@@ -51,19 +54,16 @@ final class PacedChanges {
         return Futures.relay(result, CallPacer.cancelling(call));
     }
 
-    private String describeHosts(MembershipEdit edit) {
-        Map<String, Transport.ConnectionInfo> connections =
-                engine.links().transport().connections();
-        StringBuilder text = new StringBuilder();
-        for (String host : requestedHosts(edit)) {
-            Transport.ConnectionInfo connection = connections.get(host);
-            if (!engine.incarnations().isOwn(host) && (connection == null || !connection.connected())) {
-                text.append("; host " + host + " is not connected ("
-                        + (connection == null ? "this host knows no address of it" : connection.lastProblem())
-                        + "), so check its id and its address");
-            }
-        }
-        return text.toString();
+    /** Whether a change of that group's members has started here, and has not ended. */
+    boolean isChanging(long groupId) {
+        return unfinished.containsKey(groupId);
+    }
+
+    private CompletableFuture<Membership> count(long groupId, CompletableFuture<Membership> change) {
+        unfinished.merge(groupId, 1, Integer::sum);
+        // The count falls before the caller learns the result.
+        return change.whenComplete((members, cause) ->
+                unfinished.compute(groupId, (id, count) -> count == null || count == 1 ? null : count - 1));
     }
 
     private static List<String> requestedHosts(MembershipEdit edit) {

@@ -4,6 +4,8 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -14,6 +16,8 @@ public final class ProblemLines {
     /** How a line about one group begins: with the key of its replica, or with the group. */
     private static final Pattern GROUP = Pattern.compile("(?:\\[|group )(-?[0-9]+)[: ]");
 
+    /** What ends the library's own words in a line, before an exception's message. */
+    private static final Pattern DETAIL = Pattern.compile(": | \\(");
     /** The groups of placement and of the servers. A summary must not hide them, because all others depend on them. */
     private static final List<String> SYSTEM_GROUPS =
             List.of(Long.toString(Long.MAX_VALUE), Long.toString(Long.MAX_VALUE - 2));
@@ -27,13 +31,14 @@ public final class ProblemLines {
         }
         Map<String, Cause> causes = new LinkedHashMap<>();
         List<Cause> ordered = new ArrayList<>();
+        Set<String> kinds = new TreeSet<>();
         Cause others = new Cause();
         for (String line : lines) {
             Matcher group = GROUP.matcher(line);
             boolean ofGroup = group.lookingAt() && !SYSTEM_GROUPS.contains(group.group(1));
             String key = ofGroup ? Cause.keyOf(line) : "";
             Cause cause = causes.get(key);
-            if (!ofGroup || (cause == null && causes.size() < MAX_CAUSES)) {
+            if (!ofGroup || (cause == null && isListed(key, causes.size(), kinds))) {
                 cause = new Cause();
                 ordered.add(cause);
                 if (ofGroup) {
@@ -50,5 +55,11 @@ public final class ProblemLines {
                         : List.of(others.count() + " more problems have other causes, such as: " + others.first()
                                 + "; NodeHost.info has the status of each group"));
         return summary;
+    }
+
+    /** The first cause of each kind is listed beyond the limit, so that the many causes of one kind hide no other. */
+    private static boolean isListed(String key, int causes, Set<String> kinds) {
+        boolean isNewKind = kinds.size() < MAX_CAUSES && kinds.add(DETAIL.split(key, 2)[0]);
+        return isNewKind || causes < MAX_CAUSES;
     }
 }

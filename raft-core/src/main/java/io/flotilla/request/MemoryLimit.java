@@ -5,6 +5,11 @@ public interface MemoryLimit {
     /** Counts {@code bytes}. Returns false, and counts nothing, if they do not fit. */
     boolean tryAcquire(long bytes);
 
+    /** As {@link #tryAcquire}, for bytes that are in use already, and so may exceed the limit. */
+    default boolean tryOverdraw(long bytes) {
+        return tryAcquire(bytes);
+    }
+
     /** Releases bytes that {@link #tryAcquire} has counted. */
     void release(long bytes);
 

@@ -112,6 +112,14 @@ public final class ProposalLimit implements MemoryLimit {
         }
     }
 
+    @Override
+    public synchronized boolean tryOverdraw(long bytes) {
+        if (!retired) {
+            overdraw(bytes);
+        }
+        return !retired;
+    }
+
     /** Whether the host's groups hold more than its budget, after {@link #overdraw}. */
     public boolean isHostOverdrawn() {
         return memory.reservedBytes() > memory.limitBytes();

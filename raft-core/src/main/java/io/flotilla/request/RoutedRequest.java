@@ -23,6 +23,8 @@ public abstract sealed class RoutedRequest<T extends @Nullable Object> extends T
     /** The limit that this request's permit counts against; null if the request holds no permit. */
     private @Nullable MemoryLimit permit;
 
+    private boolean mayOverdraw;
+
     RoutedRequest(long groupId, long timeoutNs, Routing routing) {
         super(groupId, timeoutNs);
         this.routing = routing;
@@ -47,9 +49,14 @@ public abstract sealed class RoutedRequest<T extends @Nullable Object> extends T
     public final boolean acquirePermit(MemoryLimit limit) {
         if (permit != limit) {
             releasePermit();
-            permit = limit.tryAcquire(weight()) ? limit : null;
+            permit = limit.tryAcquire(weight()) || (mayOverdraw && limit.tryOverdraw(weight())) ? limit : null;
         }
         return permit != null;
+    }
+
+    /** Lets this request's permit exceed the limit. Call it before the request is offered. */
+    public final void allowOverdraft() {
+        mayOverdraw = true;
     }
 
     @Override

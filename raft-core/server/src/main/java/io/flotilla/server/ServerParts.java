@@ -32,7 +32,7 @@ record ServerParts(
         Layers extensions) {
     private static final Logger LOG = LoggerFactory.getLogger(ServerParts.class);
     /** Matches a leader's health line that lists only unresponsive followers. A dead server causes one per group. */
-    private static final Pattern SILENT_FOLLOWERS = Pattern.compile("\\[[0-9:]+] (?:replica [0-9]+"
+    private static final Pattern SILENT_FOLLOWERS = Pattern.compile("\\[[0-9:]+] (?:replica [0-9]+(?: on host [^ ]+)?"
             + " (?:has not responded for [0-9]+ ms|PROBE match [0-9]+ next [0-9]+[^;(]*)(?:; )?)+"
             + "(?: ?\\(and ([0-9]+) more like it: [^)]*\\))?");
 

@@ -10,8 +10,11 @@ import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,14 +48,16 @@ public final class CallPacer {
         final long groupId;
         final long deadlineNs;
         final Function<Duration, CompletableFuture<T>> work;
+        final Supplier<String> obstacles;
 
         long number;
         long startedNs;
 
-        Call(long groupId, long deadlineNs, Function<Duration, CompletableFuture<T>> work) {
+        Call(long groupId, long deadlineNs, Function<Duration, CompletableFuture<T>> work, Supplier<String> obstacles) {
             this.groupId = groupId;
             this.deadlineNs = deadlineNs;
             this.work = work;
+            this.obstacles = obstacles;
         }
     }
 
@@ -95,11 +100,17 @@ public final class CallPacer {
      */
     public <T extends @Nullable Object> CompletableFuture<T> run(
             long groupId, Duration timeout, Function<Duration, CompletableFuture<T>> work) {
+        return run(groupId, timeout, work, () -> "");
+    }
+
+    /** @param obstacles for the message of a call that times out before its turn: empty, or begins with "; " */
+    public <T extends @Nullable Object> CompletableFuture<T> run(
+            long groupId, Duration timeout, Function<Duration, CompletableFuture<T>> work, Supplier<String> obstacles) {
         long timeoutNs = Request.timeoutNs(timeout);
         if (requests.refusal(timeoutNs) != null) {
             return work.apply(timeout); // it fails with its own error
         }
-        Call<T> call = new Call<>(groupId, requests.nowNs() + timeoutNs, work);
+        Call<T> call = new Call<>(groupId, requests.nowNs() + timeoutNs, work, obstacles);
         if (tryTakeSlotAtOnce(call)) {
             CompletableFuture<T> result = null;
             try {
@@ -189,9 +200,21 @@ public final class CallPacer {
             return;
         }
         var unused = result.whenComplete((value, cause) -> {
-            freeSlot(call, cause == null);
-            startWaiting();
+            if (cause instanceof CancellationException || cause instanceof TimeoutException) {
+                onAbandoned();
+            } else {
+                freeSlot(call, cause == null);
+                startWaiting();
+            }
         });
+    }
+
+    /**
+     * The caller has stopped waiting, but the work may go on, so its slot stays until it expires. Cancelling a loop
+     * would otherwise start the calls that are about to be cancelled.
+     */
+    private synchronized void onAbandoned() {
+        unfinished--;
     }
 
     private synchronized void freeSlot(Call<?> call, boolean isSample) {
@@ -273,7 +296,7 @@ public final class CallPacer {
         return new FlotillaException.DeadlineExceeded(
                 Outcome.NOT_APPLIED,
                 "the call for group " + call.groupId + " timed out before its turn, behind other " + kind
-                        + "; repeat it, with a timeout that covers the whole loop");
+                        + "; repeat it, with a timeout that covers the whole loop" + call.obstacles.get());
     }
 
     private static FlotillaException notStarted(FlotillaException refusal) {

@@ -28,6 +28,8 @@ final class ClientSession implements Session {
 
     private static final byte IN_FLIGHT = 2;
 
+    private static final int LATENCY_SAMPLES = 16;
+
     private final RequestPort requests;
     private final long groupId;
     private final long id;
@@ -46,6 +48,8 @@ final class ClientSession implements Session {
     private @Nullable Runnable queue;
 
     private volatile boolean closed;
+    /** The average time that commands from the queue have taken after their turn. A race only loses a sample. */
+    private volatile long latencyNs;
 
     ClientSession(RequestPort requests, long groupId, long id, long token) {
         this.requests = requests;
@@ -164,6 +168,15 @@ final class ClientSession implements Session {
         }
     }
 
+    long latencyNs() {
+        return latencyNs;
+    }
+
+    void addLatency(long sampleNs) {
+        long before = latencyNs;
+        latencyNs = before + (sampleNs - before) / LATENCY_SAMPLES;
+    }
+
     private byte[] encode(byte[] payload) {
         return SessionEntry.encode(SessionEntry.COMMAND, id, token, payload);
     }
@@ -195,6 +208,13 @@ final class ClientSession implements Session {
         // A prepared command may have been proposed before, here or elsewhere.
         RetriedRequest.Effect effect = prepared ? RetriedRequest.Effect.POSSIBLE : RetriedRequest.Effect.NONE_YET;
         return new SessionProposal(requests, groupId, entry, effect) {
+            @Override
+            boolean isAwaited() {
+                synchronized (lock) {
+                    return queue != null;
+                }
+            }
+
             @Override
             void beforeAnswer(@Nullable Throwable failure) {
                 if (!prepared && failure instanceof FlotillaException.SessionExpired) {

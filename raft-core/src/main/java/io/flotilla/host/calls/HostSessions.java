@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /** Proposes commands through the sessions that a host or a client shares between its callers. Thread safe. */
 public final class HostSessions implements ManagedSessions {
     private final RequestPort requests;
-    private final SessionOpener opener;
+    private final PacedOpenings opener;
     private final SessionPool forProposals;
     /**
      * Prepared commands have their own sessions, so that other proposals do not push them out of the window of sequence
@@ -29,10 +29,9 @@ public final class HostSessions implements ManagedSessions {
 
     public HostSessions(RequestPort requests, SessionOpener calls) {
         this.requests = requests;
-        CallPacer pacer = new CallPacer(requests, "openings of sessions", CallPacer.GROUP_SLOT);
-        this.opener = (groupId, timeout) -> pacer.run(groupId, timeout, left -> calls.openSession(groupId, left));
-        this.forProposals = new SessionPool(requests, opener, pacer::describeQueue);
-        this.forPrepared = new SessionPool(requests, opener, pacer::describeQueue);
+        this.opener = new PacedOpenings(requests, calls);
+        this.forProposals = new SessionPool(requests, opener);
+        this.forPrepared = new SessionPool(requests, opener);
         this.usesReserve = false;
     }
 
@@ -65,7 +64,7 @@ public final class HostSessions implements ManagedSessions {
         long reservedNs = Math.max(0, timeoutNs - Request.timeoutNs(leaderTimeout));
         ManagedProposal proposal = new ManagedProposal(groupId, nowNs, nowNs + timeoutNs, reservedNs);
         requests.metrics().countWhenDone(HostMetrics.Operation.PROPOSAL, proposal);
-        proposal.submit(payload, nowNs);
+        proposal.submit(payload, nowNs, false);
         return proposal;
     }
 
@@ -86,7 +85,7 @@ public final class HostSessions implements ManagedSessions {
 
     /** Opens a session that belongs to the caller. */
     public CompletableFuture<Session> openSession(long groupId, Duration timeout) {
-        return opener.openSession(groupId, timeout);
+        return opener.open(groupId, timeout, () -> {});
     }
 
     /** Proposes or repeats a command that was prepared on any host. */
@@ -152,8 +151,12 @@ public final class HostSessions implements ManagedSessions {
             this.reservedNs = reservedNs;
         }
 
-        /** Proposes the command in the group's shared session. Does not retain {@code payload}. */
-        void submit(byte[] payload, long nowNs) {
+        /**
+         * Proposes the command in the group's shared session. Does not retain {@code payload}.
+         *
+         * @param hadTurn see {@link SessionPool#await}
+         */
+        void submit(byte[] payload, long nowNs, boolean hadTurn) {
             if (isDone()) {
                 return;
             }
@@ -162,7 +165,7 @@ public final class HostSessions implements ManagedSessions {
             try {
                 proposal = open == null ? null : tryNewProposal(open, payload, false);
                 if (open == null || proposal == null) {
-                    await(requests.copyOf(groupId, payload));
+                    await(requests.copyOf(groupId, payload), hadTurn);
                     return;
                 }
             } catch (FlotillaException e) {
@@ -173,9 +176,9 @@ public final class HostSessions implements ManagedSessions {
             var unused = proposal.start(deadlineNs - nowNs, nowNs);
         }
 
-        private void await(byte[] payload) {
+        private void await(byte[] payload, boolean hadTurn) {
             var timeout = new SessionPool.Timeout(startNs, deadlineNs, reservedNs);
-            forProposals.await(groupId, payload.length, timeout, new SessionPool.User() {
+            forProposals.await(groupId, payload.length, timeout, hadTurn, new SessionPool.User() {
                 @Override
                 public Runnable use(ClientSession session) {
                     return sendInTurn(session, payload);
@@ -190,19 +193,26 @@ public final class HostSessions implements ManagedSessions {
 
         /** See {@link SessionPool.User#use}. */
         private Runnable sendInTurn(ClientSession session, byte[] payload) {
+            long nowNs = requests.nowNs();
+            // Under overload, every call would otherwise start just before its deadline, and none would end in time.
+            if (deadlineNs - nowNs < Math.min(2 * session.latencyNs(), (deadlineNs - startNs) / 2)) {
+                return () -> completeExceptionally(forProposals.timeoutError(groupId));
+            }
             SessionProposal proposal;
             try {
                 proposal = isDone() ? null : tryNewProposal(session, payload, true);
             } catch (FlotillaException e) {
                 return () -> completeExceptionally(e);
             }
-            long nowNs = requests.nowNs();
             if (proposal == null) {
-                return () -> submit(payload, nowNs);
+                return () -> submit(payload, nowNs, true);
             }
             CompletableFuture<ProposalResult> sent = proposal.start(deadlineNs - nowNs, nowNs);
             return () -> {
-                var unused = sent.whenComplete((result, failure) -> onEnded(session, proposal, result, failure));
+                var unused = sent.whenComplete((result, failure) -> {
+                    session.addLatency(requests.nowNs() - nowNs);
+                    onEnded(session, proposal, result, failure);
+                });
             };
         }
 
@@ -234,7 +244,7 @@ public final class HostSessions implements ManagedSessions {
             if (failure == null) {
                 complete(result);
             } else if (failure instanceof FlotillaException.SessionExpired && !proposal.mayHaveRunEarlier()) {
-                submit(proposal.command(), requests.nowNs());
+                submit(proposal.command(), requests.nowNs(), true);
             } else {
                 completeExceptionally(failure);
             }

@@ -210,6 +210,12 @@ public final class RequestIntake implements RequestPort {
                         || handle.status().isQuarantined());
     }
 
+    @Override
+    public boolean isLeaderless(long groupId) {
+        ReplicaHandle handle = replicas.member(groupId);
+        return handle != null && handle.leader().replicaId() == 0;
+    }
+
     private boolean isOperating() {
         return !lifecycle.isClosed() && engine.failure() == null;
     }

@@ -25,6 +25,11 @@ public interface RequestPort {
     /** False after a local failure that makes a retry pointless. */
     boolean canRoute(long groupId);
 
+    /** Whether the group has a replica here that knows no leader. */
+    default boolean isLeaderless(long groupId) {
+        return false;
+    }
+
     /** The memory limit that proposals to this group count against. */
     MemoryLimit limitOf(long groupId);
 

@@ -9,7 +9,6 @@ import io.flotilla.request.Futures;
 import io.flotilla.request.MemoryLimit;
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -18,7 +17,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +36,9 @@ final class SessionPool {
     private static final long OPENING_BYTES = 512;
     /** The memory of a waiter's own objects. It exceeds that of its proposal, which therefore fits in its place. */
     private static final long WAITER_BYTES = 256;
+
+    private static final Comparator<Waiter> ARRIVAL =
+            Comparator.<Waiter, Boolean>comparing(waiter -> !waiter.hadTurn).thenComparingLong(waiter -> waiter.number);
 
     /** A call that needs a session. Exactly one of the methods is called, once. */
     interface User {
@@ -70,6 +71,7 @@ final class SessionPool {
         final Timeout timeout;
         final MemoryLimit limit;
         final long bytes;
+        boolean hadTurn;
         long number;
         long dueNs;
 
@@ -86,7 +88,9 @@ final class SessionPool {
     /** The waiters of one group, in order of arrival. */
     private static final class Queue {
         final long groupId;
-        final Set<Waiter> waiters = new LinkedHashSet<>();
+        final Set<Waiter> waiters = new TreeSet<>(ARRIVAL);
+        /** Whether the opening of the session waits for its turn, so that the group is not to blame. */
+        volatile boolean awaitsTurn;
         /** Whether the session is being opened, or a waiter is using it. */
         boolean busy;
         /** When a waiter last got the session; null if none has. */
@@ -99,8 +103,7 @@ final class SessionPool {
     }
 
     private final RequestPort requests;
-    private final SessionOpener calls;
-    private final Supplier<String> openingQueue;
+    private final PacedOpenings openings;
     private final Alarm alarm;
     private final Map<Long, ClientSession> sessions = new ConcurrentHashMap<>();
 
@@ -110,11 +113,9 @@ final class SessionPool {
             Comparator.<Waiter>comparingLong(waiter -> waiter.dueNs).thenComparingLong(waiter -> waiter.number));
     private long lastNumber;
 
-    /** @param openingQueue as {@link CallPacer#describeQueue}, for the calls of {@code calls} */
-    SessionPool(RequestPort requests, SessionOpener calls, Supplier<String> openingQueue) {
+    SessionPool(RequestPort requests, PacedOpenings openings) {
         this.requests = requests;
-        this.calls = calls;
-        this.openingQueue = openingQueue;
+        this.openings = openings;
         this.alarm = new Alarm(requests, this::onAlarm);
     }
 
@@ -152,7 +153,7 @@ final class SessionPool {
             return CompletableFuture.completedFuture(open);
         }
         CompletableFuture<ClientSession> result = new CallerFuture<>();
-        await(groupId, payloadBytes, new Timeout(nowNs, deadlineNs, 0), new User() {
+        await(groupId, payloadBytes, new Timeout(nowNs, deadlineNs, 0), false, new User() {
             @Override
             public Runnable use(ClientSession session) {
                 return () -> result.complete(session);
@@ -166,10 +167,15 @@ final class SessionPool {
         return result;
     }
 
-    /** Queues a call behind the group's earlier ones. {@code payloadBytes} is as for {@link #get}. */
-    void await(long groupId, int payloadBytes, Timeout timeout, User user) {
+    /**
+     * Queues a call behind the group's earlier ones. {@code payloadBytes} is as for {@link #get}.
+     *
+     * @param hadTurn whether the call returns from a session that has expired, and so is older than those that wait
+     */
+    void await(long groupId, int payloadBytes, Timeout timeout, boolean hadTurn, User user) {
         MemoryLimit limit = requests.limitOf(groupId);
         Waiter waiter = new Waiter(groupId, user, timeout, limit, payloadBytes + WAITER_BYTES);
+        waiter.hadTurn = hadTurn;
         long dueNs = waiter.dueNs;
         FlotillaException refusal = requests.refusal(dueNs - requests.nowNs());
         if (refusal != null) {
@@ -278,8 +284,10 @@ final class SessionPool {
     private void open(Queue queue, long wantedDeadlineNs) {
         long nowNs = requests.nowNs();
         long timeoutNs = Math.max(MIN_OPEN_NS, wantedDeadlineNs - nowNs);
-        var unused = calls.openSession(queue.groupId, Duration.ofNanos(timeoutNs))
+        queue.awaitsTurn = true;
+        var unused = openings.open(queue.groupId, Duration.ofNanos(timeoutNs), () -> queue.awaitsTurn = false)
                 .whenComplete((opened, cause) -> {
+                    queue.awaitsTurn = false;
                     boolean failed = cause != null && nowNs + timeoutNs - requests.nowNs() > EARLY_NS;
                     List<Waiter> waiters = failed ? takeAll(queue) : List.of();
                     endStep(queue, (ClientSession) opened);
@@ -351,6 +359,9 @@ final class SessionPool {
     /** Removes the oldest waiter, if the group is stalled and holds more than its share of the memory. */
     private synchronized @Nullable Waiter takeIfStalled(Queue queue) {
         Waiter first = queue.waiters.isEmpty() ? null : queue.waiters.iterator().next();
+        if (first != null && queue.awaitsTurn) {
+            first.limit.onProgress(); // restarts the time after which the group counts as stalled
+        }
         if (first == null || !first.limit.shouldShed()) {
             return null;
         }
@@ -358,13 +369,13 @@ final class SessionPool {
         return first;
     }
 
-    private FlotillaException timeoutError(long groupId) {
+    FlotillaException timeoutError(long groupId) {
         return new FlotillaException.DeadlineExceeded(
                 Outcome.NOT_APPLIED,
                 find(groupId) == null
                         ? "group " + groupId + " did not open a session before the deadline; "
-                                + requests.timeoutRemedy(groupId) + openingQueue.get()
-                        : "a proposal for group " + groupId + " waited until its deadline behind "
+                                + requests.timeoutRemedy(groupId) + openings.describeQueue()
+                        : "a proposal for group " + groupId + " waited too long for its deadline, behind "
                                 + Limits.SESSION_WINDOW + " earlier ones; propose less, or "
                                 + requests.timeoutRemedy(groupId));
     }

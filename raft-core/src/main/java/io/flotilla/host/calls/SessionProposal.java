@@ -12,6 +12,7 @@ import java.util.Arrays;
 public class SessionProposal extends RetriedRequest<ProposalResult> {
     private final byte[] entry;
     private boolean usesReserve;
+    private boolean isRetry;
 
     public SessionProposal(RequestPort requests, long groupId, byte[] entry, Effect effect) {
         super(requests, groupId, effect);
@@ -22,7 +23,19 @@ public class SessionProposal extends RetriedRequest<ProposalResult> {
     protected final Proposal newAttempt(long timeoutNs) {
         Proposal attempt = new Proposal(groupId, EntryKind.SESSION, entry, timeoutNs, Routing.FORWARD, 0);
         attempt.setUsesReserve(usesReserve);
+        if (isRetry && isAwaited()) {
+            attempt.allowOverdraft();
+        }
+        isRetry = true;
         return attempt;
+    }
+
+    /**
+     * Whether calls wait for this session's window. They may have taken the memory that this proposal had before its
+     * pause, and give it back only when the window moves.
+     */
+    boolean isAwaited() {
+        return false;
     }
 
     /** See {@link Proposal#usesReserve}. Call it before the start. */

@@ -23,9 +23,14 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Computes a host's health and status messages. Thread safe. */
 public final class HostStatus {
+    /** How a leader's status begins the problem of one member. */
+    private static final Pattern MEMBER = Pattern.compile("(?:^|; )replica ([0-9]{1,18}) ");
+
     /** A log store commit that takes longer than this is reported as a problem. */
     public static final long SLOW_COMMIT_MS = 2_000;
 
@@ -200,7 +205,7 @@ public final class HostStatus {
         replicas.all().forEach(handle -> {
             if (!handle.status().isRoutine() && !handle.isStuck() && !handle.isRemoved()) {
                 lines.add("[" + handle.config().groupId() + ":"
-                        + handle.config().replicaId() + "] " + handle.statusText());
+                        + handle.config().replicaId() + "] " + statusWithHosts(handle));
             } else if (handle.status().isReady() && isCatchingUp(handle)) {
                 lines.add(handle.key() + " is catching up after its start");
             } else if (unready.contains(handle.config().groupId()) && !handle.isStuck()) {
@@ -211,6 +216,14 @@ public final class HostStatus {
             }
         });
         return lines;
+    }
+
+    /** A summary drops the replicas' ids, so it needs the hosts to tell their problems apart. */
+    private static String statusWithHosts(ReplicaHandle handle) {
+        return MEMBER.matcher(handle.statusText()).replaceAll(found -> {
+            Member member = handle.membership().members().get(Long.valueOf(found.group(1)));
+            return member == null ? "$0" : "$0on host " + Matcher.quoteReplacement(member.hostId()) + " ";
+        });
     }
 
     private static void describeState(ReplicaHandle handle, List<String> lines) {

@@ -52,7 +52,7 @@ class LoopMistakesTest {
         create(40);
         loop(40, group -> groups.addMember(group, "h9", "", LONG)).forEach(call -> call.cancel(false));
 
-        loop(40, group -> groups.removeMember(group, "h9", LONG)).forEach(fleet::failure);
+        loop(40, group -> groups.removeMember(group, "h9", LONG)).forEach(fleet::await);
         fleet.stage.runFor(5_000);
 
         assertThat(LongStream.rangeClosed(1, 40)

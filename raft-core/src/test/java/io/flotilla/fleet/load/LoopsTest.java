@@ -175,7 +175,7 @@ class LoopsTest {
                         host -> assertThat(host).startsWith("host h3 is not connected"),
                         host -> assertThat(host).startsWith("host h4 is not connected"),
                         replicas -> assertThat(replicas)
-                                .startsWith("[1:1] replica 3 has not responded")
+                                .startsWith("[1:1] replica 3 on host h3 has not responded")
                                 .endsWith("(and 23 more like it: groups 2, 3, 4, 5, 6, …)"));
         assertThat(fleet.host(1).info().groups())
                 .allMatch(group -> group.status().contains("has not responded"));

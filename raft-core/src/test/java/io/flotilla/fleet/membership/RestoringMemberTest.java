@@ -30,7 +30,8 @@ class RestoringMemberTest {
                 fleet.host(1).reconfigure(1, TARGET, TIMEOUT),
                 FlotillaException.DeadlineExceeded.class,
                 Outcome.UNKNOWN);
-        assertThat(fleet.host(1).status()).contains("replica 3 has not yet reported that its snapshot is restored");
+        assertThat(fleet.host(1).status())
+                .contains("replica 3 on host h3 has not yet reported that its snapshot is restored");
 
         fleet.disk("h3", 1).failRestores(false);
         fleet.await(fleet.host(1).transferLeadership(1, 2, TIMEOUT)); // the next leader must find out again

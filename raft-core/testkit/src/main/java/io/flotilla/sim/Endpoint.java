@@ -174,7 +174,11 @@ final class Endpoint implements Transport {
 
     @Override
     public boolean send(String hostId, FrameParts frame) {
-        Lane lane = lanes[SimHost.indexOf(hostId)];
+        int target = SimHost.indexOf(hostId);
+        if (target < 0 || target >= lanes.length) {
+            return false; // a misspelled host has no connection
+        }
+        Lane lane = lanes[target];
         if (closed
                 || lane.connectedTo == null
                 || !network.between(host.index(), lane.target).hasCapacity(world.nowNs(), lane.inFlight)) {
