@@ -9,11 +9,13 @@
 # benchmark.sh scale [--groups=100000]: starts, idles, restarts and fails over very many groups; one JSON line.
 # benchmark.sh overload [--groups=10000]: overloads many busy groups, then kills and restarts a host; one JSON line.
 # benchmark.sh busy [--groups=2000]: keeps groups on RocksDB busy on three processes, then kills one; one JSON line.
+#   --machine=shared keeps all groups of a host in one database. --starts times the first start and a restart instead.
 # benchmark.sh soak [--seconds=900]: a long run in which a host fails and returns; one JSON line per interval, and a chart.
 # benchmark.sh timers [--groups=100000]: measures the idle cost of timers and how late they fire; one JSON line.
 # benchmark.sh subscribe [--seconds=8]: measures how far a subscriber on a follower is behind the proposer; one JSON line.
 # benchmark.sh create [--groups=10000]: compares Groups.create with a bulk start of replicas; one JSON line.
 # benchmark.sh operations [--groups=10000]: runs each administrative call as a loop over all groups; one JSON line each.
+#   --rows=100 keeps the states in one database, and measures a join and the space after deletions.
 # benchmark.sh large [--payload=16777216]: measures large commands, and small writes beside them; one JSON line.
 # benchmark.sh service [process|failover|crowd|churn|status ...]: clients and the tool against server processes; JSON lines.
 # benchmark.sh store server|client ...: one process of the store- rows of compare.sh.

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs a document store on RocksDB in three server processes, on loopback. Under a client's load, a leader is killed and
 # a fourth server joins. Then every write is read, and the replicas are compared. The last line is JSON.
+# With --shared, each server has one database for all its groups.
 # With --sharded, a sharded store grows from 2 groups on three servers to 8 on four, and shrinks to 3, under load.
 # With --serve FILE, it runs one server with these settings.
 # With --benchmark, it measures the named workloads or all of them, and prints a line of JSON for each.
@@ -14,8 +15,8 @@ elif [ "${1:-}" = --sharded ] && [ $# = 1 ]; then
   main=documents.demo.ShardedDemo
 elif [ "${1:-}" = --serve ] && [ $# = 2 ]; then
   main=documents.DocumentsServer
-elif [ $# -gt 0 ]; then
-  echo "usage: examples/documents.sh [--sharded | --serve FILE | --benchmark [join] [files] [puts] [groups] [backup] [shards] [resize] [space] [limit]]" >&2
+elif [ $# -gt 0 ] && [ "$*" != --shared ]; then
+  echo "usage: examples/documents.sh [--shared | --sharded | --serve FILE | --benchmark [join] [files] [puts] [groups] [backup] [shards] [resize] [space] [limit]]" >&2
   exit 2
 fi
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"

@@ -89,6 +89,7 @@ public final class RecordCodec {
     private static final int DIRECTORY = 19;
     private static final int READING = 20;
     private static final int PEER_GROUPS = 21;
+    private static final int SHARED_STORE = 22;
     private static final int MAX_PATH_BYTES = 16 << 10;
 
     private static final List<MemberRole> ROLES = List.of(MemberRole.VOTER, MemberRole.LEARNER, MemberRole.WITNESS);
@@ -227,7 +228,7 @@ public final class RecordCodec {
             return REBUILD;
         } else if (value instanceof StoredRecord.DirectoryRecord directory) {
             putDirectory(body, directory);
-            return DIRECTORY;
+            return directory.shared() ? SHARED_STORE : DIRECTORY;
         } else if (value instanceof StoredRecord.ReadingRecord reading) {
             putReading(body, reading);
             return READING;
@@ -267,9 +268,13 @@ public final class RecordCodec {
         body.appendString(directory.root(), MAX_PATH_BYTES);
     }
 
-    private static StoredRecord readDirectory(PayloadReader body) throws BadFrameException {
+    private static StoredRecord readDirectory(PayloadReader body, boolean shared) throws BadFrameException {
         StoredRecord directory = new StoredRecord.DirectoryRecord(
-                body.readLong(), body.readLong(), body.readString(MAX_PATH_BYTES), body.readString(MAX_PATH_BYTES));
+                body.readLong(),
+                body.readLong(),
+                body.readString(MAX_PATH_BYTES),
+                body.readString(MAX_PATH_BYTES),
+                shared);
         body.requireEnd();
         return directory;
     }
@@ -499,7 +504,8 @@ public final class RecordCodec {
                 new StoredRecord.SessionsRecord(body.readLong(), body.readLong(), body.readBytes(body.remaining()));
             case CLOCK -> readClock(body);
             case REBUILD -> readRebuild(body);
-            case DIRECTORY -> readDirectory(body);
+            case DIRECTORY -> readDirectory(body, false);
+            case SHARED_STORE -> readDirectory(body, true);
             case READING -> readReading(body);
             case PEER_GROUPS ->
                 new StoredRecord.PeerGroupsRecord(body.readName(Limits.MAX_NAME_BYTES), GroupIdRanges.read(body));

@@ -74,8 +74,10 @@ public sealed interface StoredRecord {
      *
      * @param hostDirectory empty if the root is inside the host's directory, else that directory's absolute path
      * @param root relative to the host's directory if it is inside it, else a URI
+     * @param shared whether the state is a part of the root's shared store, and has no directory of its own
      */
-    record DirectoryRecord(long groupId, long replicaId, String hostDirectory, String root) implements StoredRecord {}
+    record DirectoryRecord(long groupId, long replicaId, String hostDirectory, String root, boolean shared)
+            implements StoredRecord {}
 
     /**
      * The replica's state machine reads its batches, so it may never skip one.

@@ -124,7 +124,7 @@ public final class HandOver {
 
     private static boolean hasFullDisk(Replica leader, ReplicaServices peers, long voter) {
         DiskReports.Report disk = peers.diskReports().of(leader.hostOf(voter));
-        return disk != null && disk.isBelowFloor() && leader.handle().machine().directory() != null;
+        return disk != null && disk.isBelowFloor() && leader.handle().machine().home() != null;
     }
 
     /** As {@link #start(Cause, Function, long)}, to the voter with the least lag among the best. */

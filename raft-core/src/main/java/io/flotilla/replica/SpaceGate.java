@@ -9,7 +9,7 @@ import io.flotilla.request.Proposal;
 import io.flotilla.snapshot.DiskReports;
 import io.flotilla.snapshot.DiskReports.Report;
 import io.flotilla.statemachine.ReserveUse;
-import io.flotilla.statemachine.managed.ManagedDirectory;
+import io.flotilla.statemachine.managed.ManagedStorage;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,7 +53,7 @@ final class SpaceGate {
      */
     static @Nullable FlotillaException admit(
             RaftNode leader, ReplicaHandle handle, Proposal proposal, DiskReports reports, long unappliedBytes) {
-        ManagedDirectory machine = handle.machine().asDirectory();
+        ManagedStorage machine = handle.machine().storage();
         if (machine == null) {
             return null;
         }
@@ -74,7 +74,7 @@ final class SpaceGate {
         new SpaceGate(leader, reports, bytes, 0).count();
     }
 
-    private static ReserveUse reserveUse(Proposal proposal, ManagedDirectory machine) {
+    private static ReserveUse reserveUse(Proposal proposal, ManagedStorage machine) {
         byte[] payload = proposal.payload();
         if (proposal.kind() == EntryKind.TIMER) {
             return ReserveUse.HALF; // a timer that repeats can add data without end

@@ -5,7 +5,7 @@ import io.flotilla.model.EntryKind;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.snapshot.DiskSpace;
-import io.flotilla.statemachine.directory.ReplicaDirectory;
+import io.flotilla.statemachine.directory.StateHome;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,10 +30,10 @@ final class SpacePause {
         this.directory = directory;
     }
 
-    /** Returns null unless the replica has a directory state machine. */
+    /** Returns null unless the library manages the replica's storage. */
     static @Nullable SpacePause of(RaftNode raft, ReplicaHandle handle, DiskSpace space) {
-        ReplicaDirectory directory = handle.machine().directory();
-        return directory == null ? null : new SpacePause(raft, space, directory.path());
+        StateHome home = handle.machine().home();
+        return home == null ? null : new SpacePause(raft, space, home.path());
     }
 
     boolean isDiskFull() {

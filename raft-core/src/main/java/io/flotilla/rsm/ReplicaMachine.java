@@ -13,8 +13,9 @@ import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.StorageFullException;
 import io.flotilla.statemachine.TimedStateMachine;
 import io.flotilla.statemachine.directory.ReplicaDirectory;
-import io.flotilla.statemachine.managed.ManagedDirectory;
+import io.flotilla.statemachine.directory.StateHome;
 import io.flotilla.statemachine.managed.ManagedStateMachine;
+import io.flotilla.statemachine.managed.ManagedStorage;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -64,7 +65,7 @@ public final class ReplicaMachine {
     /** Replaced when closed, so that later calls fail and the user's state can be garbage collected. */
     private volatile ManagedStateMachine machine;
 
-    private volatile @Nullable ManagedDirectory asDirectory;
+    private volatile @Nullable ManagedStorage storage;
 
     /** A reference count: the number of lookups in flight, plus one until the state machine is closed. */
     private final AtomicInteger users = new AtomicInteger(1);
@@ -97,8 +98,8 @@ public final class ReplicaMachine {
     /** The index of the snapshot that the state was restored from; 0 for none. Set before the replica starts. */
     private long restoredIndex;
 
-    /** Null unless this is a directory state machine. Set before the replica starts. */
-    private @Nullable ReplicaDirectory directory;
+    /** Null unless the library manages the storage. Set before the replica starts. */
+    private @Nullable StateHome home;
 
     private Supplier<List<String>> warnings = List::of;
 
@@ -165,12 +166,18 @@ public final class ReplicaMachine {
         reading.restore(hasRead, recorder);
     }
 
-    public void setDirectory(@Nullable ReplicaDirectory files) {
-        directory = files;
+    public void setHome(@Nullable StateHome place) {
+        home = place;
+        damage.setHome(place);
     }
 
+    public @Nullable StateHome home() {
+        return home;
+    }
+
+    /** Null unless this is a directory state machine. */
     public @Nullable ReplicaDirectory directory() {
-        return directory;
+        return home instanceof ReplicaDirectory directory ? directory : null;
     }
 
     /**
@@ -187,13 +194,13 @@ public final class ReplicaMachine {
     }
 
     /** Call before the replica starts. */
-    public void setAsDirectory(ManagedDirectory files) {
-        asDirectory = files;
+    public void setStorage(ManagedStorage managed) {
+        storage = managed;
     }
 
-    /** Null unless it is a directory state machine. Only its thread-safe methods may be called. */
-    public @Nullable ManagedDirectory asDirectory() {
-        return asDirectory;
+    /** Null unless the library manages the storage. Only its thread-safe methods may be called. */
+    public @Nullable ManagedStorage storage() {
+        return storage;
     }
 
     public StateDamage damage() {
@@ -618,9 +625,9 @@ public final class ReplicaMachine {
         return index;
     }
 
-    /** Whether a directory state machine has failed only for a full disk, so that a new instance may open its state. */
+    /** Whether managed storage has failed only for a full disk, so that a new instance may open its state. */
     public boolean isForLackOfSpace(@Nullable Throwable failure) {
-        return directory != null && Causes.find(failure, StorageFullException.class) != null;
+        return home != null && Causes.find(failure, StorageFullException.class) != null;
     }
 
     /**
@@ -656,14 +663,14 @@ public final class ReplicaMachine {
     }
 
     /**
-     * Signals a running snapshot or hash to stop, and lets no new one start. A directory state machine also ends its
+     * Signals a running snapshot or hash to stop, and lets no new one start. Managed storage also ends its
      * waits. Called when the replica stops. Thread safe.
      */
     public void stopSaving() {
         stopping = true;
-        ManagedDirectory directory = asDirectory;
-        if (directory != null) {
-            directory.onStopping();
+        ManagedStorage managed = storage;
+        if (managed != null) {
+            managed.onStopping();
         }
     }
 

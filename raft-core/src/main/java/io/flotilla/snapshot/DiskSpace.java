@@ -1,6 +1,7 @@
 package io.flotilla.snapshot;
 
 import io.flotilla.statemachine.directory.ReplicaDirectory;
+import io.flotilla.statemachine.directory.StateHome;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Path;
@@ -97,12 +98,15 @@ public final class DiskSpace {
      */
     @Nullable
     Claim claim(String name, long length, IncomingSnapshot.Receiver receiver) throws IOException {
-        ReplicaDirectory directory = receiver.directory();
-        if (directory == null && receiver.onDisk() && !receiver.voter()) {
-            claim(name, stateDirectory, length, false); // the restore makes a second copy before the file is deleted
+        StateHome home = receiver.home();
+        Path state = home == null ? stateDirectory : home.path().getParent();
+        if (home instanceof ReplicaDirectory) {
+            return claim(name, state, length, receiver.voter());
         }
-        return claim(
-                name, directory == null ? snapshotDirectory : directory.path().getParent(), length, receiver.voter());
+        if (receiver.onDisk() && !receiver.voter()) {
+            claim(name, state, length, false); // the restore makes a second copy before the file is deleted
+        }
+        return claim(name, snapshotDirectory, length, receiver.voter());
     }
 
     private @Nullable Claim claim(String name, @Nullable Path path, long length, boolean voter) throws IOException {

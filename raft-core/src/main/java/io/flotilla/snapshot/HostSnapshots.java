@@ -4,6 +4,7 @@ import io.flotilla.config.NodeHostConfig;
 import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.statemachine.directory.Checkpoint;
 import io.flotilla.statemachine.directory.ReplicaDirectory;
+import io.flotilla.statemachine.directory.StateHome;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -66,12 +67,11 @@ public final class HostSnapshots implements SnapshotStorage {
     }
 
     /**
-     * Returns the place for a snapshot from a peer: a new generation of {@code directory}, or a file if that is null.
+     * Returns the place for a snapshot from a peer: a new generation if {@code home} is a directory, or else a file.
      */
-    IncomingSnapshot.Target receive(String name, @Nullable ReplicaDirectory directory, Runnable onSynced)
-            throws IOException {
-        if (directory == null) {
-            return new ReceivedFile(files, name);
+    IncomingSnapshot.Target receive(String name, @Nullable StateHome home, Runnable onSynced) throws IOException {
+        if (!(home instanceof ReplicaDirectory directory)) {
+            return new ReceivedFile(files, name, home);
         }
         synchronized (this) {
             downloads.put(name, directory);

@@ -1,6 +1,6 @@
 package io.flotilla.snapshot;
 
-import io.flotilla.statemachine.directory.ReplicaDirectory;
+import io.flotilla.statemachine.directory.StateHome;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicLong;
@@ -22,10 +22,10 @@ public final class IncomingSnapshot {
     /**
      * The replica that gets the snapshot.
      *
-     * @param directory that of a directory state machine; otherwise null
+     * @param home null unless the library manages its storage
      * @param voter whether its group already counts on it
      */
-    public record Receiver(@Nullable ReplicaDirectory directory, boolean onDisk, boolean voter) {}
+    public record Receiver(@Nullable StateHome home, boolean onDisk, boolean voter) {}
 
     private final HostSnapshots storage;
     private final Receiver receiver;
@@ -71,7 +71,7 @@ public final class IncomingSnapshot {
             Target target = file;
             if (target == null) {
                 space = storage.space().claim(name, length, receiver);
-                target = storage.receive(name, receiver.directory(), steps::incrementAndGet);
+                target = storage.receive(name, receiver.home(), steps::incrementAndGet);
                 file = target;
             }
             if (space != null) {

@@ -88,7 +88,9 @@ public final class ClusterServer implements AutoCloseable {
      *     when a replica moves; pass a resolver with {@code deleteState} instead
      */
     public static Builder builder(ServerSettings settings, StateMachineFactory factory) {
-        if (factory.kind() == StateMachineKind.ON_DISK && factory.directoryRoot() == null) {
+        if (factory.kind() == StateMachineKind.ON_DISK
+                && factory.directoryRoot() == null
+                && factory.sharedStore() == null) {
             throw new FlotillaException.InvalidRequest("an OnDiskStateMachine keeps files that must be deleted when its"
                     + " replica moves; pass a ReplicaResolver that implements deleteState in place of the factory");
         }

@@ -24,15 +24,14 @@ public final class DamageMarks {
         if (replica == null || replica.handle() != handle || !replica.isActive()) {
             return;
         }
-        if (handle.isDamaged()) {
-            LOG.error(
-                    "{} has a damaged state: {}",
-                    handle.key(),
-                    handle.machine().damage().reason());
-        } else {
+        String reason = handle.machine().damage().ownReason();
+        boolean isOfStore = reason == null && handle.isDamaged();
+        if (reason != null) {
+            LOG.error("{} has a damaged state: {}", handle.key(), reason);
+        } else if (!isOfStore) {
             LOG.info("{} has verified its state, and no longer counts as damaged", handle.key());
         }
-        if (replica.isOnDisk()) {
+        if (replica.isOnDisk() && !isOfStore) {
             writes.add(recordWrite(handle));
         }
         replica.onDamageChanged();
@@ -43,7 +42,7 @@ public final class DamageMarks {
     /** The write that stores or deletes the mark of a replica. */
     public static RecordWrite recordWrite(ReplicaHandle handle) {
         ReplicaKey key = handle.key();
-        String reason = handle.machine().damage().reason();
+        String reason = handle.machine().damage().ownReason();
         return new RecordWrite(
                 RecordKeys.damageKey(key.groupId()),
                 reason == null

@@ -149,7 +149,7 @@ public final class SnapshotFetcher {
                         .membership()
                         .voters()
                         .containsKey(replica.key().replicaId());
-        return new IncomingSnapshot.Receiver(replica.handle().machine().directory(), replica.isOnDisk(), voter);
+        return new IncomingSnapshot.Receiver(replica.handle().machine().home(), replica.isOnDisk(), voter);
     }
 
     /** Called when no file I/O is in progress. */

@@ -9,7 +9,8 @@ import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.snapshot.DiskUsage;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.EngineAgent;
-import io.flotilla.statemachine.managed.ManagedDirectory;
+import io.flotilla.statemachine.directory.SharedStore;
+import io.flotilla.statemachine.managed.ManagedStorage;
 import java.nio.file.FileStore;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,14 +19,19 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Watches the disks of the state machines for low space and unowned directories, and reports a disk that is near its
+ * Watches the disks of the state machines for low space, damaged stores and unowned directories, and reports a disk that is near its
  * reserve to the leaders. It has its own thread, so that a disk that hangs blocks no health check. The thread starts
  * once the host knows such a disk. Thread safe.
  */
 public final class StateDiskWatch implements EngineAgent {
+    private static final Logger LOG = LoggerFactory.getLogger(StateDiskWatch.class);
     private static final long PERIOD_NS = 1_000_000_000L;
     private static final long NEAR_PERIOD_NS = 100_000_000L;
     private static final long SCAN_PERIOD_NS = 5 * PERIOD_NS;
@@ -39,6 +45,7 @@ public final class StateDiskWatch implements EngineAgent {
     private final LocalReplicas replicas;
     private final UnownedDirectories unowned;
     private volatile List<Disk> disks = List.of();
+    private final Set<Path> damagedStores = new TreeSet<>();
     private long dueNs;
     private long scanDueNs;
     /** The last report, while it is one of a disk near its reserve. */
@@ -85,6 +92,7 @@ public final class StateDiskWatch implements EngineAgent {
         if (nowNs - dueNs >= 0) {
             measure();
             report(nowNs);
+            announceDamage();
             if (nowNs - scanDueNs >= 0) {
                 unowned.scan(nowNs);
                 scanDueNs = nowNs + SCAN_PERIOD_NS;
@@ -92,6 +100,16 @@ public final class StateDiskWatch implements EngineAgent {
             dueNs = engine.clock().nanoTime() + (reported == null ? PERIOD_NS : NEAR_PERIOD_NS);
         }
         return 0;
+    }
+
+    /** Makes the replicas of a damaged store tell their groups, and so hand over their leaderships. */
+    private void announceDamage() {
+        for (SharedStore store : directories.sharedStores()) {
+            if (store.damage() != null && damagedStores.add(store.root())) {
+                LOG.error("{}", store.damage());
+                replicas.all().forEach(handle -> handle.machine().damage().announceStoreDamage());
+            }
+        }
     }
 
     private void measure() {
@@ -129,7 +147,7 @@ public final class StateDiskWatch implements EngineAgent {
     private long unflushedBytes() {
         long bytes = 0;
         for (ReplicaHandle handle : replicas.all()) {
-            ManagedDirectory machine = handle.machine().asDirectory();
+            ManagedStorage machine = handle.machine().storage();
             bytes += machine == null ? 0 : machine.unflushedBytes();
         }
         return bytes;
@@ -162,6 +180,10 @@ public final class StateDiskWatch implements EngineAgent {
                                 : "; groups without a quorum on other disks may refuse commands")
                         + "; free space or move groups away before writes fail");
             }
+        }
+        for (SharedStore store : directories.sharedStores()) {
+            Optional.ofNullable(store.damage()).ifPresent(lines::add);
+            lines.addAll(store.problems());
         }
         unowned.describe(lines);
         return lines;

@@ -203,8 +203,10 @@ public final class OfflineRepair {
         StoredHost.put(
                 batch, RecordKeys.removedKey(groupId), new RemovedRecord(groupId, group.replicaId(), group.groupUid()));
         host.save(batch);
-        host.logs.remove(new ReplicaKey(groupId, group.replicaId()));
-        ReplicaDirectory directory = host.directoryOf(new ReplicaKey(groupId, group.replicaId()));
+        ReplicaKey replica = new ReplicaKey(groupId, group.replicaId());
+        host.logs.remove(replica);
+        // Only a running host can delete rows of a shared store. The record of the state makes the next start do so.
+        ReplicaDirectory directory = host.isInSharedStore(replica) ? null : host.directoryOf(replica);
         try {
             if (directory != null) {
                 new DirectoryOwner(host.identity()).deleteIfOwned(directory); // the next start removes its record

@@ -23,6 +23,7 @@ import io.flotilla.spi.WriteBatch.RecordWrite;
 import io.flotilla.statemachine.directory.ReplicaDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -94,13 +95,30 @@ public final class StoredHost {
         return HostIdentity.decode(key, bytes == null ? new byte[0] : bytes, type);
     }
 
-    /** The directory of a replica's directory state machine; null if it has none, or it may belong to another host. */
+    /**
+     * The directory that holds a replica's state; null if the library knows none, or it may belong to another host.
+     * That of a shared store holds other replicas too.
+     */
     @Nullable
     ReplicaDirectory directoryOf(ReplicaKey replica) {
+        StoredRecord.DirectoryRecord record = directoryRecord(replica);
+        Path root = record == null ? null : StateDirectories.rootOf(config.directory(), record);
+        if (root == null) {
+            return null;
+        }
+        return isInSharedStore(replica)
+                ? ReplicaDirectory.ofSharedStore(root)
+                : new ReplicaDirectory(root, replica.groupId(), replica.replicaId());
+    }
+
+    boolean isInSharedStore(ReplicaKey replica) {
+        StoredRecord.DirectoryRecord record = directoryRecord(replica);
+        return record != null && record.shared();
+    }
+
+    private StoredRecord.@Nullable DirectoryRecord directoryRecord(ReplicaKey replica) {
         String key = RecordKeys.directoryKey(replica);
-        return records.containsKey(key)
-                ? StateDirectories.resolve(config.directory(), record(key, StoredRecord.DirectoryRecord.class))
-                : null;
+        return records.containsKey(key) ? record(key, StoredRecord.DirectoryRecord.class) : null;
     }
 
     public static void put(WriteBatch batch, String key, StoredRecord record) {

@@ -9,6 +9,7 @@ import io.flotilla.model.MemberRole;
 import io.flotilla.model.Membership;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.request.Futures;
+import io.flotilla.statemachine.directory.StateHome;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -47,6 +48,10 @@ final class RebuildGuard {
      * now.
      */
     CompletableFuture<?> check(ReplicaKey key, long groupUid, Membership membership, boolean failed) {
+        StateHome home = host.lifecycle().directories.find(key);
+        if (home != null && home.storeDamage() != null) {
+            throw new FlotillaException.InvalidRequest(key + " cannot be rebuilt here: " + home.storeDamage());
+        }
         boolean noCopy = failed || host.isDamaged(key.groupId());
         if (!verifier.isNeededFor(key)) {
             return checkMembers(key, groupUid, membership, noCopy);

@@ -12,7 +12,7 @@ import io.flotilla.host.replicas.ReplicaLifecycle;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.statemachine.StateMachineKind;
-import io.flotilla.statemachine.directory.ReplicaDirectory;
+import io.flotilla.statemachine.directory.StateHome;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,8 +48,8 @@ public record RecoveryContext(
 
     /** Whether the replica's state disk is so full that it applies no commands as a follower. */
     boolean isStateDiskFull(ReplicaKey key) {
-        ReplicaDirectory directory = lifecycle.directories.find(key);
-        return directory != null && engine.snapshots().space().isStateDiskFull(directory.path());
+        StateHome home = lifecycle.directories.find(key);
+        return home != null && engine.snapshots().space().isStateDiskFull(home.path());
     }
 
     boolean isDamaged(long groupId) {
@@ -59,7 +59,7 @@ public record RecoveryContext(
 
     /**
      * Whether a successor of this replica would start empty. An on-disk state machine needs {@code deleteState} for
-     * that, unless it is in a directory.
+     * that, unless the library manages its storage.
      */
     boolean canDeleteState(ReplicaCatalog.Entry entry) {
         return deletesState

@@ -1,14 +1,14 @@
 package io.flotilla.host.replicas;
 
 import io.flotilla.engine.identity.HostIdentity;
-import io.flotilla.statemachine.directory.ReplicaDirectory;
+import io.flotilla.statemachine.directory.StateHome;
 import java.io.IOException;
 import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A host with its log store, as the owner of replica directories. Its methods block. */
+/** A host with its log store, as the owner of replica directories and shared stores. Its methods block. */
 public record DirectoryOwner(HostIdentity host) {
     private static final Logger LOG = LoggerFactory.getLogger(DirectoryOwner.class);
 
@@ -23,7 +23,7 @@ public record DirectoryOwner(HostIdentity host) {
      *
      * @param recorded whether the log store names the directory, which settles it if the directory names no owner
      */
-    public @Nullable String conflict(ReplicaDirectory directory, boolean recorded) throws IOException {
+    public @Nullable String conflict(StateHome directory, boolean recorded) throws IOException {
         String found = directory.owner();
         if (found == null) {
             return recorded || !directory.hasState()
@@ -36,7 +36,7 @@ public record DirectoryOwner(HostIdentity host) {
     }
 
     /** Deletes a recorded directory, unless it has another owner. */
-    public void deleteIfOwned(ReplicaDirectory directory) throws IOException {
+    public void deleteIfOwned(StateHome directory) throws IOException {
         String conflict = conflict(directory, true);
         if (conflict == null) {
             directory.delete();

@@ -2,6 +2,7 @@ package io.flotilla.host.replicas;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.codec.StoredRecord.GroupRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.model.GroupFeatures;
@@ -22,8 +23,9 @@ import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.directory.ReplicaDirectory;
-import io.flotilla.statemachine.managed.ManagedDirectory;
+import io.flotilla.statemachine.directory.StateHome;
 import io.flotilla.statemachine.managed.ManagedStateMachine;
+import io.flotilla.statemachine.managed.ManagedStorage;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -83,17 +85,22 @@ public final class MachineOpener {
      * @throws FlotillaException.Unavailable if the state machine cannot be opened or restored
      */
     ReplicaMachine open(
-            ReplicaKey key,
+            GroupRecord group,
             StateMachineFactory factory,
             @Nullable SnapshotRecord snapshot,
             SnapshotMeter meter,
             StopSignal stop) {
+        ReplicaKey key = new ReplicaKey(group.groupId(), group.replicaId());
         ManagedStateMachine machine = null;
         try {
-            Path root = factory.directoryRoot();
-            ReplicaDirectory directory = root == null ? null : directories.claim(key, root, snapshot != null);
+            StateHome home = directories.claim(key, factory, snapshot != null);
+            ReplicaDirectory directory = home instanceof ReplicaDirectory own ? own : null;
             ManagedStateMachine made = factory.make(key.groupId(), key.replicaId());
             machine = source.wrap(made);
+            ManagedStorage storage = made.storage();
+            if (storage != null) {
+                storage.setGroupUid(group.groupUid());
+            }
             ReplicaMachine opened;
             if (snapshot != null && (machine.kind() != StateMachineKind.ON_DISK || snapshot.installing())) {
                 opened = recover(key, machine, directory, snapshot, meter, stop);
@@ -102,14 +109,14 @@ public final class MachineOpener {
                 opened = new ReplicaMachine(
                         machine, appliedIndex(commandIndex, snapshot), commandIndex, maxSessions, resultMemory);
             }
-            opened.setDirectory(directory);
-            if (made instanceof ManagedDirectory files) {
+            opened.setHome(home);
+            if (storage != null) {
                 if (snapshot != null && snapshot.installing()) {
-                    verify(files, opened.damage(), meter, stop);
+                    verify(storage, opened.damage(), meter, stop);
                     rejectDamagedDownload(key, snapshot, opened.damage());
                 }
-                opened.setWarnings(files.warnings(), files::problems);
-                opened.setAsDirectory(files);
+                opened.setWarnings(storage.warnings(), storage::problems);
+                opened.setStorage(storage);
             }
             return opened;
         } catch (Throwable e) { // user code may throw anything
@@ -135,7 +142,7 @@ public final class MachineOpener {
     }
 
     /** An older host or a backup may supply a damaged state. */
-    private static void verify(ManagedDirectory machine, StateDamage damage, SnapshotMeter meter, StopSignal stop)
+    private static void verify(ManagedStorage machine, StateDamage damage, SnapshotMeter meter, StopSignal stop)
             throws Exception {
         try {
             machine.verify(meter.countChecks(stop));
@@ -156,8 +163,8 @@ public final class MachineOpener {
     }
 
     /** Creates the state machine of a new replica that has no snapshot. */
-    ReplicaMachine openEmpty(ReplicaKey key, StateMachineFactory factory, StopSignal stop) {
-        return open(key, factory, null, new SnapshotMeter(), stop);
+    ReplicaMachine openEmpty(GroupRecord group, StateMachineFactory factory, StopSignal stop) {
+        return open(group, factory, null, new SnapshotMeter(), stop);
     }
 
     /** Whether the snapshot file exists and its checksums match. Blocks. */

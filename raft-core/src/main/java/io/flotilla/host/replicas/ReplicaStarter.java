@@ -46,7 +46,6 @@ import io.flotilla.spi.WriteBatch.RecordWrite;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.StopSignal;
-import io.flotilla.statemachine.directory.ReplicaDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -192,7 +191,7 @@ public final class ReplicaStarter {
         try {
             SnapshotImport.requireKind(file, entry.group.kindCode(), factory.kind());
             SnapshotImport.requireVersion(file, imported.applicationVersion(), config.applicationVersion());
-            machine = machines.open(entry.key(), factory, snapshot, meter, stop);
+            machine = machines.open(entry.group, factory, snapshot, meter, stop);
         } catch (FlotillaException e) {
             try {
                 engine.snapshots().delete(snapshot.name());
@@ -219,7 +218,7 @@ public final class ReplicaStarter {
         Membership members = initial.get(0).membership();
         ReplicaCatalog.Entry entry = new ReplicaCatalog.Entry(new GroupRecord(
                 group.groupId(), group.replicaId(), groupUid, factory.kind().code(), members));
-        ReplicaMachine machine = machines.openEmpty(entry.key(), factory, stop);
+        ReplicaMachine machine = machines.openEmpty(entry.group, factory, stop);
         MachineOpener.requireReplayableLog(entry.key(), machine, null);
 
         EntryBlock block =
@@ -350,13 +349,7 @@ public final class ReplicaStarter {
         }
         Prepared waiting = withoutStateMachine(
                 entry, group, state, String.valueOf(failure.getMessage()), awaitedHosts(entry, state));
-        Path root = factory.directoryRoot();
-        if (root != null) {
-            waiting.command
-                    .handle()
-                    .machine()
-                    .setDirectory(new ReplicaDirectory(root, entry.group.groupId(), entry.group.replicaId()));
-        }
+        waiting.command.handle().machine().setHome(StateDirectories.homeOf(entry.key(), factory));
         return waiting;
     }
 
@@ -404,7 +397,7 @@ public final class ReplicaStarter {
             entry.snapshot = entry.snapshot.withoutFile(); // a checkpoint ends with the run of its replica
         }
         SnapshotRecord snapshot = entry.snapshot;
-        ReplicaMachine machine = machines.open(entry.key(), factory, snapshot, meter, stop);
+        ReplicaMachine machine = machines.open(entry.group, factory, snapshot, meter, stop);
         long compacted = log.firstIndex() - 1;
         boolean behind = machine.appliedIndex() < compacted || SessionRecovery.isBehind(machine, entry.sessions);
         if (!behind
@@ -426,7 +419,7 @@ public final class ReplicaStarter {
         SnapshotRecord installing = snapshot.withInstalling(true);
         engine.await(engine.workers().saveRecord(snapshot.groupId(), snapshotRecordWrite(installing)), RECORD_TIMEOUT);
         entry.snapshot = installing;
-        return machines.open(entry.key(), factory, installing, meter, stop);
+        return machines.open(entry.group, factory, installing, meter, stop);
     }
 
     void requireMatchesRecord(GroupRecord record, GroupConfig group, StateMachineKind kind) {
@@ -505,7 +498,7 @@ public final class ReplicaStarter {
                 factory.kind().code(),
                 known));
         ReplicaKey key = entry.key();
-        ReplicaMachine machine = machines.openEmpty(key, factory, stop);
+        ReplicaMachine machine = machines.openEmpty(entry.group, factory, stop);
         if (machine.appliedIndex() > 0) {
             throw MachineOpener.closeAndCreateError(
                     key,
@@ -535,7 +528,7 @@ public final class ReplicaStarter {
             StopSignal stop) {
         entry.snapshot = before.snapshot();
         ReplicaMachine machine = machines.open(
-                before.key(), entry.isWitness() ? WitnessMachine.FACTORY : factory, entry.snapshot, meter, stop);
+                entry.group, entry.isWitness() ? WitnessMachine.FACTORY : factory, entry.snapshot, meter, stop);
         // A handle learns from its first membership whether the replica is a witness. The snapshot's membership cannot
         // be used for that, because it may predate this replica.
         Membership known = entry.isWitness() ? entry.group.initialMembership() : before.membership();

@@ -9,13 +9,17 @@ import io.flotilla.engine.identity.HostIdentity;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.spi.WriteBatch.RecordWrite;
+import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.directory.ReplicaDirectory;
+import io.flotilla.statemachine.directory.SharedStore;
+import io.flotilla.statemachine.directory.StateHome;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.FileSystemNotFoundException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -27,8 +31,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Knows where directory state machines keep their files, and deletes those of deleted replicas. The record of a
- * directory outlives its replica until that is done, so a restart repeats the deletion. Thread safe.
+ * Knows where the library keeps the states of replicas, in directories or in shared stores, and deletes those of deleted
+ * replicas. The record of a state outlives its replica until that is done, so a restart repeats the deletion. In a
+ * shared store, that deletion waits until a factory names the store. Thread safe.
  */
 public final class StateDirectories {
     private static final Logger LOG = LoggerFactory.getLogger(StateDirectories.class);
@@ -43,10 +48,10 @@ public final class StateDirectories {
         volatile boolean obsolete;
         /** Whether the directory was created for a new replica, and so is obsolete if that is never recorded. */
         volatile boolean created;
-        /** Whether the last start has found another owner's directory. */
+        /** Whether the last start has found another owner's state, or that of another kind of store. */
         volatile boolean foreign;
         /** The directory, if it has a state but no owner yet. */
-        volatile @Nullable ReplicaDirectory unmarked;
+        volatile @Nullable StateHome unmarked;
 
         Location(DirectoryRecord record) {
             this.record = record;
@@ -57,6 +62,7 @@ public final class StateDirectories {
     private final Engine engine;
     private final DirectoryOwner owner;
     private final Set<Path> roots = new CopyOnWriteArraySet<>();
+    private final Map<Path, SharedStore> sharedStores = new ConcurrentHashMap<>();
     private volatile Runnable rootListener = () -> {};
     private final ReplicaCatalog catalog;
     private final Map<ReplicaKey, Location> locations = new ConcurrentHashMap<>();
@@ -76,7 +82,7 @@ public final class StateDirectories {
                 location.obsolete = !isRecorded(key);
                 locations.put(key, location);
                 addRootOf(location.record);
-                if (location.obsolete) {
+                if (location.obsolete && !location.record.shared()) {
                     var unused = engine.runCleanup(() -> tryDelete(key, location));
                 }
             }
@@ -84,18 +90,54 @@ public final class StateDirectories {
     }
 
     private void addRootOf(DirectoryRecord record) {
-        ReplicaDirectory directory = tryResolve(record);
-        if (directory != null) {
-            addRoot(Objects.requireNonNull(directory.path().getParent()));
+        Path root = tryRootOf(record);
+        if (root != null) {
+            addRoot(root);
         }
     }
 
-    private @Nullable ReplicaDirectory tryResolve(DirectoryRecord record) {
+    private @Nullable Path tryRootOf(DirectoryRecord record) {
         try {
-            return resolve(hostDirectory, record);
+            return rootOf(hostDirectory, record);
         } catch (FileSystemNotFoundException | IllegalArgumentException e) {
             return null; // the replica's start names the root again
         }
+    }
+
+    /** Null if the root is unknown, or no factory has named its shared store yet. */
+    private @Nullable StateHome homeOf(@Nullable Path root, DirectoryRecord record) {
+        if (root == null) {
+            return null;
+        } else if (!record.shared()) {
+            return new ReplicaDirectory(root, record.groupId(), record.replicaId());
+        }
+        SharedStore store = sharedStores.get(root);
+        return store == null ? null : store.homeOf(record.groupId(), record.replicaId());
+    }
+
+    /** Where that factory keeps a replica's state; null unless the library manages the storage. */
+    static @Nullable StateHome homeOf(ReplicaKey key, StateMachineFactory factory) {
+        SharedStore store = factory.sharedStore();
+        Path root = factory.directoryRoot();
+        if (store != null) {
+            return store.homeOf(key.groupId(), key.replicaId());
+        }
+        return root == null ? null : new ReplicaDirectory(root, key.groupId(), key.replicaId());
+    }
+
+    /** Starts the deletions that have waited for this store, on one thread, because their number has no limit. */
+    private void addStore(SharedStore store) {
+        if (sharedStores.get(store.root()) != store && sharedStores.put(store.root(), store) != store) {
+            var unused = engine.runCleanup(() -> locations.forEach((key, location) -> {
+                if (location.record.shared()) {
+                    tryDelete(key, location);
+                }
+            }));
+        }
+    }
+
+    public Collection<SharedStore> sharedStores() {
+        return sharedStores.values();
     }
 
     /** Adds an absolute path under which state machines keep their files. */
@@ -120,16 +162,16 @@ public final class StateDirectories {
     /** Whether a directory, which has that replica's name, is in use or about to be deleted. Blocks. */
     public boolean isOwned(ReplicaKey key, Path path) throws IOException {
         Location location = locations.get(key);
-        if (location == null || location.foreign) {
+        if (location == null || location.foreign || location.record.shared()) {
             return false;
         }
-        ReplicaDirectory own = tryResolve(location.record);
+        StateHome own = find(key);
         return own == null
                 || own.path().equals(path)
                 || (Files.exists(own.path()) && Files.isSameFile(own.path(), path));
     }
 
-    /** Whether the replica cannot start, because another owner's directory is in the place of its own. */
+    /** Whether the replica cannot start, because its factory names another owner's state, or another kind of store. */
     public boolean isForeign(ReplicaKey key) {
         Location location = locations.get(key);
         return location != null && location.foreign;
@@ -141,41 +183,54 @@ public final class StateDirectories {
     }
 
     /**
-     * The directory that a record names; null if it may belong to another host. A root outside the host's directory
+     * The root that a record names; null if it may belong to another host. A root outside the host's directory
      * counts only for the path at which it was recorded, because a copy of that directory must not delete the
      * original's state.
      */
-    public static @Nullable ReplicaDirectory resolve(Path hostDirectory, DirectoryRecord record) {
+    public static @Nullable Path rootOf(Path hostDirectory, DirectoryRecord record) {
         Path host = hostDirectory.toAbsolutePath().normalize();
         if (!record.hostDirectory().isEmpty() && !record.hostDirectory().equals(host.toString())) {
             return null;
         }
-        Path root = record.hostDirectory().isEmpty() ? host.resolve(record.root()) : Path.of(URI.create(record.root()));
-        return new ReplicaDirectory(root, record.groupId(), record.replicaId());
+        return record.hostDirectory().isEmpty() ? host.resolve(record.root()) : Path.of(URI.create(record.root()));
     }
 
-    private DirectoryRecord recordOf(ReplicaKey key, Path root) {
+    private DirectoryRecord recordOf(ReplicaKey key, Path root, boolean shared) {
         Path host = hostDirectory.toAbsolutePath().normalize();
         return root.startsWith(host)
                 ? new DirectoryRecord(
                         key.groupId(),
                         key.replicaId(),
                         "",
-                        host.relativize(root).toString())
+                        host.relativize(root).toString(),
+                        shared)
                 // The URI of a directory ends with a slash only once it exists.
                 : new DirectoryRecord(
                         key.groupId(),
                         key.replicaId(),
                         host.toString(),
-                        root.toUri().toString().replaceFirst("(?<=[^/])/$", ""));
+                        root.toUri().toString().replaceFirst("(?<=[^/])/$", ""),
+                        shared);
     }
 
     /**
      * Called before a replica's state machine opens. Blocks while an earlier replica's directory is being deleted, and
      * for an import until the record of the new directory is durable. A directory that this host has not created is
      * recorded only once a replica has started on it.
+     *
+     * @return null unless the library manages the storage
      */
-    ReplicaDirectory claim(ReplicaKey key, Path root, boolean imports) throws IOException {
+    @Nullable
+    StateHome claim(ReplicaKey key, StateMachineFactory factory, boolean imports) throws IOException {
+        StateHome directory = homeOf(key, factory);
+        if (directory == null) {
+            return null;
+        }
+        Path root = Objects.requireNonNull(directory.path().getParent());
+        SharedStore store = factory.sharedStore();
+        if (store != null) {
+            addStore(store);
+        }
         addRoot(root);
         onStartFailed(key);
         Location earlier = locations.get(key);
@@ -186,16 +241,19 @@ public final class StateDirectories {
                             + " cannot start, because the directory of an earlier replica with these ids cannot be deleted; see the log",
                     null);
         }
-        ReplicaDirectory directory = new ReplicaDirectory(root, key.groupId(), key.replicaId());
-        requireOwn(key, directory);
-        DirectoryRecord record = recordOf(key, root);
+        DirectoryRecord record = recordOf(key, root, store != null);
+        requireOwn(key, directory, record);
+        if (directory.storeDamage() != null && !isRecorded(key)) {
+            throw new FlotillaException.Unavailable(
+                    Outcome.NOT_APPLIED, key + " cannot start: " + directory.storeDamage(), null);
+        }
         Location location = locations.computeIfAbsent(key, unused -> new Location(record));
         location.record = record;
         if (!record.equals(location.stored)) {
             location.stored = null;
         }
 
-        location.created = !isRecorded(key) && Files.notExists(directory.path());
+        location.created = !isRecorded(key) && !directory.exists();
         if (location.created) {
             var durable = engine.workers()
                     .saveRecord(
@@ -215,19 +273,26 @@ public final class StateDirectories {
         return directory;
     }
 
-    private void requireOwn(ReplicaKey key, ReplicaDirectory directory) throws IOException {
+    private void requireOwn(ReplicaKey key, StateHome home, DirectoryRecord wanted) throws IOException {
         Location known = locations.get(key);
-        String conflict = owner.conflict(directory, known != null);
+        String conflict = owner.conflict(home, known != null);
+        if (known != null && known.record.shared() != wanted.shared()) {
+            conflict = "its state in " + known.record.root() + " is in " + kindOf(known.record)
+                    + ", but its factory uses " + kindOf(wanted) + "; start it with the kind of store that created it";
+        } else if (conflict != null) {
+            conflict += "; mount this host's own disks, or move that directory away";
+        }
         if (known != null) {
             known.foreign = conflict != null;
             known.unmarked = null;
         }
         if (conflict != null) {
-            throw new FlotillaException.Unavailable(
-                    Outcome.NOT_APPLIED,
-                    key + " cannot start: " + conflict + "; mount this host's own disks, or move that directory away",
-                    null);
+            throw new FlotillaException.Unavailable(Outcome.NOT_APPLIED, key + " cannot start: " + conflict, null);
         }
+    }
+
+    private static String kindOf(DirectoryRecord record) {
+        return record.shared() ? "one database for all groups" : "a directory for each replica";
     }
 
     /**
@@ -247,7 +312,7 @@ public final class StateDirectories {
      */
     List<RecordWrite> onStarted(ReplicaKey key) {
         Location location = locations.get(key);
-        ReplicaDirectory unmarked = location == null ? null : location.unmarked;
+        StateHome unmarked = location == null ? null : location.unmarked;
         try {
             if (unmarked != null) {
                 unmarked.setOwner(owner.text());
@@ -260,10 +325,10 @@ public final class StateDirectories {
                 : List.of(new RecordWrite(RecordKeys.directoryKey(key), RecordCodec.encode(location.record)));
     }
 
-    /** The directory of a replica; null if it has none. Reads no file. */
-    public @Nullable ReplicaDirectory find(ReplicaKey key) {
+    /** The place of a replica's state; null if the library knows none. Reads no file. */
+    public @Nullable StateHome find(ReplicaKey key) {
         Location location = locations.get(key);
-        return location == null ? null : tryResolve(location.record);
+        return location == null ? null : homeOf(tryRootOf(location.record), location.record);
     }
 
     public boolean has(ReplicaKey key) {
@@ -289,8 +354,11 @@ public final class StateDirectories {
                 return true;
             }
             try {
-                ReplicaDirectory directory = resolve(hostDirectory, location.record);
-                if (directory == null) {
+                Path root = rootOf(hostDirectory, location.record);
+                StateHome directory = homeOf(root, location.record);
+                if (root != null && directory == null) {
+                    return false; // addStore repeats the deletion
+                } else if (directory == null) {
                     LOG.warn(
                             "{} was deleted, but its state in {} stays, because the host's directory has moved",
                             key,

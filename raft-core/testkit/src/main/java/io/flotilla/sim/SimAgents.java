@@ -7,8 +7,8 @@ import io.flotilla.sim.check.Invariant;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.EngineAgent;
 import io.flotilla.spi.LogDb;
-import io.flotilla.statemachine.managed.ManagedDirectory;
 import io.flotilla.statemachine.managed.ManagedStateMachine;
+import io.flotilla.statemachine.managed.ManagedStorage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -41,7 +41,7 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
 
     private final InternalLimits limits;
 
-    private final List<ManagedDirectory> directories = new ArrayList<>();
+    private final List<ManagedStorage> directories = new ArrayList<>();
 
     SimAgents(World world, SimHost host) {
         this(world, host, InternalLimits.PRODUCTION);
@@ -60,9 +60,10 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
 
     @Override
     public ManagedStateMachine wrap(ManagedStateMachine machine) {
-        if (machine instanceof ManagedDirectory inDirectory) {
-            directories.removeIf(ManagedDirectory::isClosed);
-            directories.add(inDirectory);
+        ManagedStorage storage = machine.storage();
+        if (storage != null) {
+            directories.removeIf(ManagedStorage::isClosed);
+            directories.add(storage);
         }
         return SlowStateMachine.isNeeded(world.shape())
                 ? new SlowStateMachine(machine, world.shape(), this::block)
@@ -139,7 +140,7 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
      * After a crash, frees what the end of a process would free for state machines in directories, such as file locks.
      */
     void abandonDirectories() {
-        for (ManagedDirectory machine : directories) {
+        for (ManagedStorage machine : directories) {
             try {
                 machine.abandon();
             } catch (Exception e) {

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The writes of one batch of commands, on top of the committed state. A database has one at a time. */
+/** The writes of one batch of commands, on top of the committed state. A state has one at a time. */
 final class BatchView extends View implements WriteView {
     private final List<Span> requested = new ArrayList<>();
     private final RowEditor editor;
@@ -14,9 +14,9 @@ final class BatchView extends View implements WriteView {
     /** The size of {@link #requested} at the savepoint. */
     private int savedRequests;
 
-    /** @param state from {@link RowCache#retain} */
-    BatchView(RowCache cache, RowCache.State state) {
-        super(cache, state.stored(), state.version() + 1);
+    /** Takes over the caller's use of the state's stored part. */
+    BatchView(RowSource source, RowSource.State state) {
+        super(source, state.stored(), state.version() + 1);
         this.editor = new RowEditor(state.changed());
     }
 
@@ -29,28 +29,28 @@ final class BatchView extends View implements WriteView {
     public void put(byte[] key, byte[] value) {
         requireUsable();
         Objects.requireNonNull(value, "value");
-        byte[] storedKey = Keys.stored(key);
-        cache.emptyStarts.beforePut(storedKey, version);
+        byte[] storedKey = keys.stored(key);
+        source.emptyStarts().beforePut(storedKey, version);
         editor.write(storedKey, value.clone());
     }
 
     @Override
     public void delete(byte[] key) {
         requireUsable();
-        editor.write(Keys.stored(key), null);
+        editor.write(keys.stored(key), null);
     }
 
     @Override
     public int deleteRange(byte[] from, byte @Nullable [] to, int limit) {
-        List<byte[]> keys = collect(from, to, limit, (key, cursor) -> key);
-        keys.forEach(key -> editor.write(key, null));
-        return keys.size();
+        List<byte[]> found = collect(from, to, limit, (key, cursor) -> key);
+        found.forEach(key -> editor.write(key, null));
+        return found.size();
     }
 
     @Override
     public void reclaim(byte[] from, byte @Nullable [] to) {
         requireUsable();
-        Span range = new Span(Keys.stored(from), Keys.storedBound(to), 0);
+        Span range = new Span(keys.stored(from), keys.storedBound(to), 0);
         if (Keys.isBefore(range.low(), range.high())) {
             requested.add(range);
         }
@@ -67,7 +67,7 @@ final class BatchView extends View implements WriteView {
     public void rollbackToSavepoint() {
         requireUsable();
         if (editor.rollbackToSavepoint()) {
-            cache.emptyStarts.forget(version);
+            source.emptyStarts().forget(version);
         }
         requested.subList(savedRequests, requested.size()).clear();
     }
@@ -76,14 +76,14 @@ final class BatchView extends View implements WriteView {
     void commit(LastApplied progress) {
         requireUsable();
         super.release(); // a flush after the write-back would keep the replaced values for this snapshot
-        cache.commit(editor.rows(), progress, requested);
+        source.commit(editor.rows(), progress, requested);
         committed = true;
     }
 
     @Override
     void release() {
         if (!committed) {
-            cache.emptyStarts.forget(version);
+            source.emptyStarts().forget(version);
         }
         super.release();
     }

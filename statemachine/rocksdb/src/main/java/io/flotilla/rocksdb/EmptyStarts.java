@@ -14,8 +14,8 @@ import java.util.TreeMap;
  * Remembers the empty start of forward scans, so that the head of a queue is found without passing all its deleted
  * keys again. It changes the cost of a scan, and never the result. Thread safe. Arrays are shared, and never modified.
  *
- * <p><b>Versions.</b> A snapshot's version is the number of batches that it includes, since the database was opened.
- * The one open batch has the next number.
+ * <p><b>Versions.</b> A snapshot's version rises with each batch that it includes. The one open batch has the number
+ * after that of the newest snapshot.
  *
  * <p><b>Invariant.</b> A <em>claim</em> {@code (start, version, end)} says that no view of that version or a later one
  * has a key in {@code [start, end)}. That includes the open batch, with its writes so far.

@@ -48,8 +48,11 @@ final class Failures {
     }
 
     static DamagedStateException damage(Path directory, String finding, @Nullable Throwable cause) {
+        String remedy = SharedFiles.isShared(directory)
+                ? "it holds all groups of this host. While their other replicas are sound, stop the host, move the directory"
+                        + " all-groups away, start the host, and call Groups.rebuild for each group that fails to start"
+                : "rebuild or replace the replica";
         return new DamagedStateException(
-                "the RocksDB database in " + directory + " is damaged: " + finding + "; rebuild or replace the replica",
-                cause);
+                "the RocksDB database in " + directory + " is damaged: " + finding + "; " + remedy, cause);
     }
 }

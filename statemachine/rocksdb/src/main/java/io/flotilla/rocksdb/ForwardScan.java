@@ -30,8 +30,8 @@ final class ForwardScan {
     }
 
     void run() throws RocksDBException {
-        byte[] start = view.cache.emptyStarts.skip(from, view.version);
-        if (view.cache.emptyStarts.isKnown(from)) {
+        byte[] start = view.source.emptyStarts().skip(from, view.version);
+        if (view.source.emptyStarts().isKnown(from)) {
             scanAndRemember(start);
             return;
         }
@@ -61,7 +61,7 @@ final class ForwardScan {
         if (Keys.isBefore(start, to)) {
             try (Cursor cursor = new Cursor(view, start, to, true, Cursor.UNLIMITED)) {
                 byte[] first;
-                try (EmptyStarts.Search search = view.cache.emptyStarts.search(from, to, view.version)) {
+                try (EmptyStarts.Search search = view.source.emptyStarts().search(from, to, view.version)) {
                     first = cursor.next();
                     search.emptyUntil(first == null ? to : first);
                 }

@@ -5,6 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
 
 /**
  * Where a compaction of a database would gain how much, and the ranges that are due for one. A gain is the size of a
@@ -56,6 +58,25 @@ final class Garbage {
     /** Counts a measured deletion that needs a tombstone. The others cost nothing, because their read saves one. */
     synchronized void countTombstone() {
         tombstones++;
+    }
+
+    /** Reads a sample of the deleted keys, and adds their stored rows to {@code hidden}. False if it has found none. */
+    boolean mayHide(StoredState stored, byte[] key, List<Span> hidden) {
+        int weight = nextWeight();
+        if (weight == 0) {
+            return true;
+        }
+        try {
+            int length = stored.db.get(stored.reads, key, new byte[0]);
+            if (length == RocksDB.NOT_FOUND) {
+                return false;
+            }
+            countTombstone();
+            hidden.add(new Span(key, key, weight * ((long) key.length + length)));
+        } catch (RocksDBException e) {
+            // a delete needs no read, so one that fails must not fail the write
+        }
+        return true;
     }
 
     /** Records that a scan has passed this many tombstones between two keys. */

@@ -4,35 +4,17 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.util.Arrays;
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
-/** The order of keys, and their stored form: each of the application's keys follows a byte {@code 0x01}. */
+/** The order and the hashes of stored keys. */
 final class Keys {
-    private static final byte USER_PREFIX = 1;
+
     private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
     private Keys() {}
 
-    static byte[] stored(byte[] key) {
-        byte[] stored = new byte[1 + Objects.requireNonNull(key, "key").length];
-        stored[0] = USER_PREFIX;
-        System.arraycopy(key, 0, stored, 1, key.length);
-        return stored;
-    }
-
-    /** The stored form of an exclusive upper bound, where null means none. */
-    static byte[] storedBound(byte @Nullable [] to) {
-        return to == null ? new byte[] {USER_PREFIX + 1} : stored(to);
-    }
-
     /** False for the bound above all keys. */
     static boolean isStored(byte[] key) {
-        return key[0] == USER_PREFIX;
-    }
-
-    static byte[] fromStored(byte[] stored) {
-        return Arrays.copyOfRange(stored, 1, stored.length);
+        return key[0] == KeySpace.FIRST_BYTE;
     }
 
     /** The smallest key above {@code key}. */

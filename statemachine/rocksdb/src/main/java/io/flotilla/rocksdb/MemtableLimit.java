@@ -27,7 +27,7 @@ final class MemtableLimit {
 
     /** One database's memory, as last measured. The sizes change under the limit's lock. */
     final class Share {
-        private final Database database;
+        private final OpenDatabase database;
         private volatile long active;
         private volatile boolean stalled;
         /** Includes the memtables that are being flushed. */
@@ -35,7 +35,7 @@ final class MemtableLimit {
         /** The write lock of the database's row cache guards it. */
         private long unmeasuredBytes;
 
-        private Share(Database database) {
+        private Share(OpenDatabase database) {
             this.database = database;
         }
 
@@ -74,7 +74,7 @@ final class MemtableLimit {
         this.waitAboveBytes = limitBytes - limitBytes / 8;
     }
 
-    Share add(Database database) {
+    Share add(OpenDatabase database) {
         Share share = new Share(database);
         shares.add(share);
         database.afterEachWrite(share::afterWrite);
@@ -82,12 +82,16 @@ final class MemtableLimit {
     }
 
     /** Adds up a figure of all open databases. */
-    long sum(ToLongFunction<Database> figure) {
+    long sum(ToLongFunction<OpenDatabase> figure) {
         return shares.stream().map(share -> share.database).mapToLong(figure).sum();
     }
 
-    List<Database> databases() {
+    List<OpenDatabase> databases() {
         return shares.stream().map(share -> share.database).toList();
+    }
+
+    void addWait(long ns) {
+        waitedNs.add(ns);
     }
 
     long waitedNs() {
@@ -137,7 +141,7 @@ final class MemtableLimit {
     }
 
     private void measure(Share share) {
-        Database.Memtables sizes = share.database.memtables();
+        OpenDatabase.Memtables sizes = share.database.memtables();
         boolean stalled = share.database.isStalled();
         long leftOut = stalled ? sizes.activeBytes() : 0;
         share.stalled = stalled;

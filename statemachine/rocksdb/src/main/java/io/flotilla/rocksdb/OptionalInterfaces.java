@@ -1,5 +1,6 @@
 package io.flotilla.rocksdb;
 
+import io.flotilla.rocksdb.SharedAdapter.Place;
 import io.flotilla.statemachine.DirectoryStateMachine;
 import io.flotilla.statemachine.LeaderAware;
 import io.flotilla.statemachine.TimedStateMachine;
@@ -11,16 +12,28 @@ final class OptionalInterfaces {
     private OptionalInterfaces() {}
 
     static DirectoryStateMachine adapt(RocksDbStateMachine machine, RocksDbStores stores) {
+        boolean timed = isTimed(machine);
+        if (machine instanceof LeaderAware) {
+            return timed ? new TimedLeader(machine, stores) : new Leader(machine, stores);
+        }
+        return timed ? new Timed(machine, stores) : new RocksDbAdapter(machine, stores);
+    }
+
+    static SharedAdapter adapt(RocksDbStateMachine machine, Place place) {
+        boolean timed = isTimed(machine);
+        if (machine instanceof LeaderAware) {
+            return timed ? new SharedTimedLeader(machine, place) : new SharedLeader(machine, place);
+        }
+        return timed ? new SharedTimed(machine, place) : new SharedAdapter(machine, place);
+    }
+
+    private static boolean isTimed(RocksDbStateMachine machine) {
         if (machine instanceof TimedStateMachine) {
             throw new IllegalArgumentException(
                     machine.getClass().getName()
                             + " implements TimedStateMachine, which cannot reach the database; implement RocksDbStateMachine.Timed");
         }
-        boolean timed = machine instanceof RocksDbStateMachine.Timed;
-        if (machine instanceof LeaderAware) {
-            return timed ? new TimedLeader(machine, stores) : new Leader(machine, stores);
-        }
-        return timed ? new Timed(machine, stores) : new RocksDbAdapter(machine, stores);
+        return machine instanceof RocksDbStateMachine.Timed;
     }
 
     private static final class Timed extends RocksDbAdapter implements TimedStateMachine {
@@ -38,6 +51,24 @@ final class OptionalInterfaces {
     private static final class TimedLeader extends RocksDbAdapter implements TimedStateMachine, LeaderAware {
         TimedLeader(RocksDbStateMachine machine, RocksDbStores stores) {
             super(machine, stores);
+        }
+    }
+
+    private static final class SharedTimed extends SharedAdapter implements TimedStateMachine {
+        SharedTimed(RocksDbStateMachine machine, Place place) {
+            super(machine, place);
+        }
+    }
+
+    private static final class SharedLeader extends SharedAdapter implements LeaderAware {
+        SharedLeader(RocksDbStateMachine machine, Place place) {
+            super(machine, place);
+        }
+    }
+
+    private static final class SharedTimedLeader extends SharedAdapter implements TimedStateMachine, LeaderAware {
+        SharedTimedLeader(RocksDbStateMachine machine, Place place) {
+            super(machine, place);
         }
     }
 }

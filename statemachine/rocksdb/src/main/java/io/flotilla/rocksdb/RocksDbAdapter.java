@@ -1,41 +1,30 @@
 package io.flotilla.rocksdb;
 
 import io.flotilla.StateHash;
-import io.flotilla.statemachine.Command;
-import io.flotilla.statemachine.CommandBatch;
-import io.flotilla.statemachine.CommandFailedException;
 import io.flotilla.statemachine.DamagedStateException;
 import io.flotilla.statemachine.DirectoryStateMachine;
-import io.flotilla.statemachine.LeaderAware;
-import io.flotilla.statemachine.ReserveUse;
-import io.flotilla.statemachine.Result;
 import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.StoppedException;
 import io.flotilla.statemachine.StorageFullException;
-import io.flotilla.statemachine.managed.Preparing;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Runs a {@link RocksDbStateMachine} on the database in its replica's directory. */
-class RocksDbAdapter implements DirectoryStateMachine, Preparing {
-    private final RocksDbStateMachine machine;
+class RocksDbAdapter extends Adapter implements DirectoryStateMachine {
     private final RocksDbStores stores;
     private volatile @Nullable Database database;
     private MemtableLimit.@Nullable Share memory;
-    private long index;
-    private long timeMs;
+
     /** The applied index at the last checkpoint. */
     private volatile long checkpointIndex;
 
     private volatile boolean flushedAfterDamage;
 
     RocksDbAdapter(RocksDbStateMachine machine, RocksDbStores stores) {
-        this.machine = machine;
+        super(machine, stores.rowBudget());
         this.stores = stores;
     }
 
@@ -48,10 +37,8 @@ class RocksDbAdapter implements DirectoryStateMachine, Preparing {
         stores.requireDescriptors(directory);
         database = new Database(stores.newOptions(), stores.rowBudget(), directory, stores::disk);
         memory = stores.memtableLimit().add(database());
-        LastApplied progress = database().progress();
-        index = progress.index();
-        timeMs = progress.timeMs();
-        return index;
+        startAt(database().progress());
+        return progress().index();
     }
 
     @Override
@@ -83,101 +70,23 @@ class RocksDbAdapter implements DirectoryStateMachine, Preparing {
     }
 
     @Override
-    public final boolean preparesCommands() {
-        return Preparing.isUsedBy(machine);
+    final BatchView newBatch() {
+        return database().newBatch();
     }
 
     @Override
-    public final ReserveUse reserveUse(ByteBuffer command) {
-        return machine.reserveUse(command);
+    final SnapshotView newSnapshot() {
+        return database().newSnapshot();
     }
 
     @Override
-    public final void update(CommandBatch batch) throws Exception {
-        stores.rowBudget().countBatch(1);
-        try {
-            boolean more = batch.next();
-            do {
-                more = updatePart(batch, more);
-            } while (more);
-        } finally {
-            stores.rowBudget().countBatch(-1);
-        }
-    }
-
-    /**
-     * Applies and commits commands until their writes take much heap, because the engine limits a batch only by the
-     * size of its commands. Takes and returns whether the batch is at a command that is not applied yet.
-     */
-    private boolean updatePart(CommandBatch batch, boolean atCommand) {
-        BatchView view = database().newBatch();
-        try {
-            long startBytes = view.changed().heapBytes();
-            View.Call<Result, Exception> update = () -> machine.update(batch.command(), view);
-            long applied = index;
-            boolean more = atCommand;
-            while (more
-                    && view.changed().heapBytes() - startBytes
-                            <= stores.rowBudget().partBytes()) {
-                applied = batch.command().index();
-                timeMs = batch.command().timeMs();
-                batch.result(run(view, update));
-                more = batch.next();
-            }
-            // The batch has moved on, so a failure from here does not count against a command that is stored.
-            commit(view, more ? applied : batch.lastIndex());
-            return more;
-        } finally {
-            view.release();
-        }
-    }
-
-    /**
-     * Tells the application's failures, after which the database has only earlier commands, from those of the storage.
-     */
-    private static Result run(BatchView view, View.Call<Result, Exception> call) {
-        try {
-            view.setSavepoint();
-            return view.guard(call);
-        } catch (CommandFailedException | DamagedStateException e) {
-            throw e;
-        } catch (Throwable e) { // user code may throw anything
-            view.requireUsable();
-            throw new CommandFailedException("", e);
-        }
-    }
-
-    private void commit(BatchView view, long lastIndex) {
-        view.commit(new LastApplied(lastIndex, timeMs));
-        index = lastIndex;
+    final StateHash newHash() {
+        return database().newHash();
     }
 
     @Override
-    public final @Nullable Object lookup(Object query) throws Exception {
-        if (StateHash.QUERY.equals(query)) {
-            return database().newHash();
-        }
-        SnapshotView view = database().newSnapshot();
-        try {
-            return view.guard(() -> Optional.ofNullable(machine.lookup(query, view)))
-                    .orElse(null);
-        } catch (DamagedStateException e) {
-            database().setDamaged(true);
-            throw e;
-        } finally {
-            view.release();
-        }
-    }
-
-    /** RocksDB stalls writes while its compactions are behind. */
-    @Override
-    public final boolean updateMayBlock() {
-        return true;
-    }
-
-    @Override
-    public final boolean lookupMayBlock(Object query) {
-        return true;
+    final void onDamagedLookup() {
+        database().setDamaged(true);
     }
 
     @Override
@@ -192,7 +101,7 @@ class RocksDbAdapter implements DirectoryStateMachine, Preparing {
 
     @Override
     public final long durableIndex() {
-        return database().advanceDurableIndex(index);
+        return database().advanceDurableIndex(progress().index());
     }
 
     @Override
@@ -211,7 +120,7 @@ class RocksDbAdapter implements DirectoryStateMachine, Preparing {
             replaceWal();
             throw e;
         }
-        checkpointIndex = index;
+        checkpointIndex = progress().index();
     }
 
     @Override
@@ -248,54 +157,5 @@ class RocksDbAdapter implements DirectoryStateMachine, Preparing {
         if (open != null) {
             open.close();
         }
-    }
-
-    // The subclasses in OptionalInterfaces expose the following methods.
-
-    public final long lastTimeMs() {
-        return timeMs;
-    }
-
-    public final boolean startsTimeAutomatically() {
-        return timed().startsTimeAutomatically();
-    }
-
-    public final long timerGraceMs() {
-        return timed().timerGraceMs();
-    }
-
-    public final long nextDeadlineMs() {
-        SnapshotView view = database().newSnapshot();
-        try {
-            return view.guard(() -> timed().nextDeadlineMs(view));
-        } finally {
-            view.release();
-        }
-    }
-
-    public final void onTimer(Command timer) throws Exception {
-        BatchView view = database().newBatch();
-        try {
-            timeMs = timer.timeMs();
-            run(view, () -> {
-                timed().onTimer(timer, view);
-                return Result.NONE;
-            });
-            commit(view, timer.index());
-        } finally {
-            view.release();
-        }
-    }
-
-    private RocksDbStateMachine.Timed timed() {
-        return (RocksDbStateMachine.Timed) machine;
-    }
-
-    public final void onLeaderStart(long term) throws Exception {
-        ((LeaderAware) machine).onLeaderStart(term);
-    }
-
-    public final void onLeaderStop(long term) throws Exception {
-        ((LeaderAware) machine).onLeaderStop(term);
     }
 }

@@ -2,7 +2,9 @@ package io.flotilla.rocksdb;
 
 import io.flotilla.statemachine.Meters;
 import io.flotilla.statemachine.StateMachineFactory;
+import io.flotilla.statemachine.directory.ReplicaDirectory;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.Objects;
@@ -26,7 +28,7 @@ import org.rocksdb.WriteBufferManager;
 
 /**
  * The RocksDB databases of one host, one for each replica. They share one memory limit, one cache of rows on the
- * heap, and the background threads of the process. Thread safe.
+ * heap, and the background threads of the process. For thousands of groups, use {@link SharedRocksDb}. Thread safe.
  *
  * <pre>{@code
  * try (var stores = new RocksDbStores(Path.of("data/state"), 256 << 20); var host = NodeHost.open(config)) {
@@ -55,6 +57,7 @@ public final class RocksDbStores implements AutoCloseable {
     private static final long INFO_LOG_BYTES = 1 << 20;
 
     private final Path root;
+    private final boolean isSharedRoot;
     private final long memoryBytes;
     private final Consumer<Options> adjust;
     private final Cache cache;
@@ -65,8 +68,9 @@ public final class RocksDbStores implements AutoCloseable {
     private final Statistics statistics;
     private final Supplier<Disk> disk;
     private final SpaceWatch spaceWatch;
-    private final Descriptors descriptors = Descriptors.ofProcess(() ->
-            memtableLimit().databases().stream().mapToInt(Database::tableCount).toArray());
+    private final Descriptors descriptors = Descriptors.ofProcess(() -> memtableLimit().databases().stream()
+            .mapToInt(OpenDatabase::tableCount)
+            .toArray());
     private boolean closed;
 
     /**
@@ -119,6 +123,8 @@ public final class RocksDbStores implements AutoCloseable {
         }
         this.root = Objects.requireNonNull(root, "root");
         this.adjust = Objects.requireNonNull(adjust, "adjust");
+        this.isSharedRoot =
+                Files.isDirectory(ReplicaDirectory.ofSharedStore(root).path()) && !StoredReplicas.existIn(root);
         this.memoryBytes = memoryBytes;
         this.rowBudget = rowBudget;
         NativeLibrary.load();
@@ -176,8 +182,16 @@ public final class RocksDbStores implements AutoCloseable {
         memtableLimit.databases().forEach(database -> database.garbage.hurry());
     }
 
-    /** Returns the factory for state machines that {@code maker} makes, each with a database of its own. */
+    /**
+     * Returns the factory for state machines that {@code maker} makes, each with a database of its own.
+     *
+     * @throws IllegalArgumentException if the root is that of a {@link SharedRocksDb}
+     */
     public StateMachineFactory factory(StateMachineFactory.Maker<? extends RocksDbStateMachine> maker) {
+        if (isSharedRoot) {
+            throw new IllegalArgumentException(root + " has one database for all groups; open it with SharedRocksDb,"
+                    + " or give RocksDbStores another directory");
+        }
         return StateMachineFactory.inDirectory(
                 root,
                 (group, replica) -> OptionalInterfaces.adapt(
@@ -227,7 +241,7 @@ public final class RocksDbStores implements AutoCloseable {
             case MEMORY_BYTES -> cache.getUsage();
             case MEMTABLE_BYTES ->
                 memtableLimit.sum(database -> database.memtables().allBytes());
-            case DISK_BYTES -> memtableLimit.sum(Database::diskBytes);
+            case DISK_BYTES -> memtableLimit.sum(OpenDatabase::diskBytes);
             case ROW_CACHE_HITS -> rowBudget.hits.sum();
             case ROW_CACHE_MISSES -> rowBudget.misses.sum();
             case FILTERED_GETS -> rowBudget.filtered.sum();

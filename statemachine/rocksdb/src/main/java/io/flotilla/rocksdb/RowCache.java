@@ -1,5 +1,6 @@
 package io.flotilla.rocksdb;
 
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,17 +36,7 @@ import org.rocksdb.WriteOptions;
  *   <li>After {@link #abandon} nothing more is written. Later batches stay in the heap, and end as in a crash.
  * </ol>
  */
-final class RowCache implements AutoCloseable {
-    /**
-     * @param unwritten the last batch of the active layer; null if every batch is frozen or in RocksDB
-     * @param version counts the batches since the database was opened
-     */
-    record State(
-            StoredState stored,
-            ChangedRows changed,
-            @Nullable LastApplied unwritten,
-            long version) {}
-
+final class RowCache implements RowSource, AutoCloseable {
     /** A write-back after {@link #abandon}, or one that it has ended. */
     static final class Abandoned extends IllegalStateException {
         private static final long serialVersionUID = 1;
@@ -102,11 +93,11 @@ final class RowCache implements AutoCloseable {
     /** Returns the newest state. The caller must release its stored part. */
     State retain() {
         for (State seen = state; ; ) {
-            if (seen.stored.tryRetain()) {
+            if (seen.stored().tryRetain()) {
                 return seen;
             }
             State newer = state;
-            if (newer.stored.equals(seen.stored)) {
+            if (newer.stored().equals(seen.stored())) {
                 throw new IllegalStateException("the RocksDB database in " + directory + " is closed");
             }
             seen = newer;
@@ -114,18 +105,43 @@ final class RowCache implements AutoCloseable {
     }
 
     long unwrittenBytes() {
-        return state.changed.heapBytes();
+        return state.changed().heapBytes();
     }
 
     /** As {@link #retain}, for a state without changed rows that has all batches committed before the call. */
     State retainWritten() {
         writeBack();
-        StoredState stored = retain().stored;
+        StoredState stored = retain().stored();
         return new State(stored, ChangedRows.NONE, null, stored.version);
     }
 
-    /** Returns a copy of the value that a view with these parts has. */
-    byte @Nullable [] get(StoredState stored, ChangedRows changed, byte[] key) throws RocksDBException {
+    @Override
+    public Path directory() {
+        return directory;
+    }
+
+    @Override
+    public KeySpace keys() {
+        return KeySpace.WHOLE;
+    }
+
+    @Override
+    public EmptyStarts emptyStarts() {
+        return emptyStarts;
+    }
+
+    @Override
+    public Garbage garbage() {
+        return garbage;
+    }
+
+    @Override
+    public UncheckedIOException onFailure(RocksDBException cause) {
+        return Failures.of(directory, cause);
+    }
+
+    @Override
+    public byte @Nullable [] get(StoredState stored, ChangedRows changed, byte[] key) throws RocksDBException {
         ChangedRows.Row row = changed.get(key);
         if (row != null) {
             return hit(row.value);
@@ -152,12 +168,9 @@ final class RowCache implements AutoCloseable {
         return value == null ? null : value.clone();
     }
 
-    /**
-     * Publishes the next state, and writes it back first if it asks for a compaction or exceeds the budget.
-     *
-     * @param changed the rows of the state on which the batch began, with its writes
-     */
-    void commit(ChangedRows changed, LastApplied progress, List<Span> requests) {
+    /** Publishes the next state, and writes it back first if it asks for a compaction or exceeds the budget. */
+    @Override
+    public void commit(ChangedRows changed, LastApplied progress, List<Span> requests) {
         // Work that waits for disk space must see a requested compaction at once.
         if (requests.isEmpty() && tryPublish(changed, progress)) {
             return;
@@ -184,12 +197,12 @@ final class RowCache implements AutoCloseable {
     private synchronized boolean tryPublish(ChangedRows changed, LastApplied progress) {
         requireSound();
         State next = nextState(changed, progress);
-        if (!budget.tryResize(heldBytes, next.changed)) {
+        if (!budget.tryResize(heldBytes, next.changed())) {
             return false;
         }
-        heldBytes = next.changed.heapBytes();
+        heldBytes = next.changed().heapBytes();
         state = next;
-        if (budget.isWriteBackDue(next.changed)) {
+        if (budget.isWriteBackDue(next.changed())) {
             startWriteBack();
         }
         return true;
@@ -197,7 +210,7 @@ final class RowCache implements AutoCloseable {
 
     private synchronized State nextState(ChangedRows changed, LastApplied progress) {
         return new State(
-                state.stored, changed.over(frozen == null ? null : frozen.changed), progress, state.version + 1);
+                state.stored(), changed.over(frozen == null ? null : frozen.changed()), progress, state.version() + 1);
     }
 
     /** Starts a write-back unless one is in flight, and returns the newest version. Call it between batches. */
@@ -205,15 +218,15 @@ final class RowCache implements AutoCloseable {
         if (tryFreeze()) {
             backgroundWrite.schedule();
         }
-        return state.version;
+        return state.version();
     }
 
     private synchronized boolean tryFreeze() {
         State last = state;
-        if (frozen != null || last.unwritten == null) {
+        if (frozen != null || last.unwritten() == null) {
             return false;
         }
-        state = new State(last.stored, ChangedRows.NONE.over(last.changed), null, last.version);
+        state = new State(last.stored(), ChangedRows.NONE.over(last.changed()), null, last.version());
         frozen = last;
         return true;
     }
@@ -225,14 +238,14 @@ final class RowCache implements AutoCloseable {
 
     /** Gives RocksDB all committed batches. Blocks while it stalls writes. */
     void writeBack() {
-        writeBackUpTo(state.version);
+        writeBackUpTo(state.version());
     }
 
     /** As {@link #writeBack}, for at least the batches up to this version. */
     void writeBackUpTo(long version) {
         synchronized (writeLock) {
             requireSound();
-            while (state.stored.version < version) {
+            while (state.stored().version < version) {
                 tryFreeze();
                 writeFrozen();
             }
@@ -290,61 +303,43 @@ final class RowCache implements AutoCloseable {
             failure = e;
             throw e;
         }
-        next.stored.release();
+        next.stored().release();
         hidden.forEach(garbage::add); // only now, or a compaction could run before their tombstones
-        afterWrite.accept(next.changed.heapBytes());
+        afterWrite.accept(next.changed().heapBytes());
     }
 
     private void store(State next, List<Span> hidden) throws RocksDBException {
         List<ChangedRows.Row> rows = rowsToWrite(next, hidden);
         try (WriteBatch batch = WriteBatches.of(rows)) {
-            Objects.requireNonNull(next.unwritten).addTo(batch);
-            filter.beforeWrite(next.version);
+            Objects.requireNonNull(next.unwritten()).addTo(batch);
+            filter.beforeWrite(next.version());
             db.write(unsynced, batch);
         }
         filter.afterWrite(rows);
-        budget.recent.advance(owner, rows, next.version);
-        publishWritten(new StoredState(db, next.version, snapshots));
+        budget.recent.advance(owner, rows, next.version());
+        publishWritten(new StoredState(db, next.version(), snapshots));
     }
 
     private synchronized void publishWritten(StoredState stored) {
         State last = state;
-        state = last.version > stored.version
-                ? new State(stored, last.changed.over(null), last.unwritten, last.version)
+        state = last.version() > stored.version
+                ? new State(stored, last.changed().over(null), last.unwritten(), last.version())
                 : new State(stored, ChangedRows.NONE, null, stored.version);
         frozen = null;
-        shrinkShareTo(state.changed.heapBytes());
+        shrinkShareTo(state.changed().heapBytes());
     }
 
     /** Leaves out the deletion of a row that RocksDB has never got. */
     private List<ChangedRows.Row> rowsToWrite(State next, List<Span> hidden) {
-        List<ChangedRows.Row> rows = new ArrayList<>(next.changed.count());
-        for (ChangedRows.Row row : next.changed.activeRows()) {
+        List<ChangedRows.Row> rows = new ArrayList<>(next.changed().count());
+        for (ChangedRows.Row row : next.changed().activeRows()) {
             if (row.value != null
-                    || (!filter.lacks(row.key, next.stored.version) && mayHide(next.stored, row.key, hidden))) {
+                    || (!filter.lacks(row.key, next.stored().version)
+                            && garbage.mayHide(next.stored(), row.key, hidden))) {
                 rows.add(row);
             }
         }
         return rows;
-    }
-
-    /** Reads a sample of the deleted keys, and adds their stored rows to {@code hidden}. False if it has found none. */
-    private boolean mayHide(StoredState stored, byte[] key, List<Span> hidden) {
-        int weight = garbage.nextWeight();
-        if (weight == 0) {
-            return true;
-        }
-        try {
-            int length = db.get(stored.reads, key, new byte[0]);
-            if (length == RocksDB.NOT_FOUND) {
-                return false;
-            }
-            garbage.countTombstone();
-            hidden.add(new Span(key, key, weight * ((long) key.length + length)));
-        } catch (RocksDBException e) {
-            // a delete needs no read, so one that fails must not fail the write
-        }
-        return true;
     }
 
     private synchronized void shrinkShareTo(long bytes) {

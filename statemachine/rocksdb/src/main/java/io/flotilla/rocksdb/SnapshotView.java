@@ -21,9 +21,9 @@ final class SnapshotView extends View {
 
     private final ChangedRows changed;
 
-    /** @param state from {@link RowCache#retain} */
-    SnapshotView(RowCache cache, RowCache.State state) {
-        super(cache, state.stored(), state.version());
+    /** Takes over the caller's use of the state's stored part. */
+    SnapshotView(RowSource source, RowSource.State state) {
+        super(source, state.stored(), state.version());
         this.changed = state.changed();
     }
 
@@ -39,7 +39,7 @@ final class SnapshotView extends View {
         List<byte[]> rest = new ArrayList<>();
         scan(from, to, (key, value) -> {
             if (bytes[0] >= SAMPLE_BYTES) {
-                rest.add(Keys.stored(key));
+                rest.add(keys.stored(key));
                 return false;
             }
             bytes[0] += (long) key.length + value.length;
@@ -49,7 +49,7 @@ final class SnapshotView extends View {
             return bytes[0];
         }
         Size sample = size(firstKey(from, to), rest.get(0));
-        Size others = size(rest.get(0), Keys.storedBound(to));
+        Size others = size(rest.get(0), keys.storedBound(to));
         double live = bytes[0] / Math.max(1.0, (double) sample.inFiles + sample.inMemory);
         return bytes[0] + (long) (live * others.inFiles + Math.min(1, live) * others.inMemory);
     }
@@ -79,22 +79,37 @@ final class SnapshotView extends View {
     byte[] hash(StopSignal stop) throws StoppedException, NoSuchAlgorithmException {
         MessageDigest digest = MessageDigest.getInstance("SHA-256");
         ByteBuffer lengths = ByteBuffer.allocate(2 * Integer.BYTES);
-        try (ReadOptions reads =
-                        new ReadOptions(stored.reads).setFillCache(false).setTotalOrderSeek(true);
+        forEachRow(stop, (key, value) -> {
+            // The first byte of a stored key has always been a part of the hash.
+            digest.update(
+                    lengths.clear().putInt(1 + key.length).putInt(value.length).array());
+            digest.update(KeySpace.FIRST_BYTE);
+            digest.update(key);
+            digest.update(value);
+        });
+        return digest.digest();
+    }
+
+    /** Receives the application's keys and values. */
+    interface RowSink<E extends Exception> {
+        void accept(byte[] key, byte[] value) throws E;
+    }
+
+    /** Reads all rows, and leaves the block cache as it is. The conditions of {@link #hash} apply. */
+    <E extends Exception> void forEachRow(StopSignal stop, RowSink<E> sink) throws StoppedException, E {
+        try (Slice end = new Slice(keys.storedBound(null));
+                ReadOptions reads = new ReadOptions(stored.reads)
+                        .setFillCache(false)
+                        .setTotalOrderSeek(true)
+                        .setIterateUpperBound(end);
                 RocksIterator cursor = stored.db.newIterator(reads)) {
-            for (cursor.seek(Keys.stored(new byte[0])); cursor.isValid(); cursor.next()) {
+            for (cursor.seek(keys.stored(new byte[0])); cursor.isValid(); cursor.next()) {
                 stop.throwIfStopped();
-                byte[] key = cursor.key();
-                byte[] value = cursor.value();
-                digest.update(
-                        lengths.clear().putInt(key.length).putInt(value.length).array());
-                digest.update(key);
-                digest.update(value);
+                sink.accept(keys.fromStored(cursor.key()), cursor.value());
             }
             cursor.status();
         } catch (RocksDBException e) {
             throw fail(e);
         }
-        return digest.digest();
     }
 }

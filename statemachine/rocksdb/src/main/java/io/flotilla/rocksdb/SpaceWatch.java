@@ -21,7 +21,7 @@ final class SpaceWatch implements AutoCloseable {
     private static final long RELIEVE_MS = 1_000;
     private static final long RECLAIM_MS = 5_000;
 
-    private final Supplier<List<Database>> databases;
+    private final Supplier<List<OpenDatabase>> databases;
     private final Supplier<Disk> disk;
     private final ScheduledExecutorService watcher =
             Executors.newSingleThreadScheduledExecutor(daemons("rocksdb-disk"));
@@ -39,11 +39,11 @@ final class SpaceWatch implements AutoCloseable {
     private long measurements;
     private long limitedRoomBytes;
 
-    SpaceWatch(Supplier<List<Database>> databases, Supplier<Disk> disk) {
+    SpaceWatch(Supplier<List<OpenDatabase>> databases, Supplier<Disk> disk) {
         this.databases = databases;
         this.disk = disk;
         repeat(watcher, MEASURE_MS, this::measure);
-        repeat(reclaimer, RELIEVE_MS, () -> forEach(Database::relieve));
+        repeat(reclaimer, RELIEVE_MS, () -> forEach(OpenDatabase::relieve));
         repeat(reclaimer, RECLAIM_MS, this::reclaim);
         repeat(filters, FILTER_MS, this::buildFilters);
     }
@@ -76,15 +76,15 @@ final class SpaceWatch implements AutoCloseable {
         if (disk.get().isLow()) {
             forEach(database -> database.garbage.hurry());
         }
-        forEach(Database::reclaim);
+        forEach(OpenDatabase::reclaim);
     }
 
     /** Blocks. */
     synchronized void buildFilters() {
-        forEach(Database::buildFilter);
+        forEach(OpenDatabase::buildFilter);
     }
 
-    private void forEach(Consumer<Database> work) {
+    private void forEach(Consumer<OpenDatabase> work) {
         databases.get().forEach(database -> report(() -> work.accept(database)));
     }
 

@@ -36,7 +36,7 @@ final class StoredCursor implements AutoCloseable {
                 .setIterateUpperBound(upperBound)
                 .setMaxSkippableInternalKeys(maxSkipped);
         this.iterator = state.db.newIterator(options);
-        this.skipped = reports ? new SkippedKeys(state.db, view.cache.garbage, low, high) : null;
+        this.skipped = reports ? new SkippedKeys(state.db, view.source.garbage(), low, high) : null;
     }
 
     /** Moves to the first key in the range, whose start only advances from call to call. Returns null at the end. */

@@ -25,7 +25,12 @@ final class StoredReplicas {
         return namesIn(root).stream()
                 .map(NAME::matcher)
                 .filter(name -> name.matches() && groups.test(Long.parseLong(name.group(1))))
-                .flatMap(name -> Stream.ofNullable(read(root, name, Keys.stored(key))));
+                .flatMap(name -> Stream.ofNullable(read(root, name, KeySpace.WHOLE.stored(key))));
+    }
+
+    /** Whether the root has a replica's directory. */
+    static boolean existIn(Path root) {
+        return namesIn(root).stream().anyMatch(NAME.asMatchPredicate());
     }
 
     private static List<String> namesIn(Path root) {

@@ -2,6 +2,7 @@ package io.flotilla.rocksdb;
 
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.Snapshot;
@@ -17,7 +18,7 @@ final class StoredState {
     /** Shared, so copy them to change them. */
     final ReadOptions reads;
 
-    private final Snapshot snapshot;
+    private final @Nullable Snapshot snapshot;
     private final AtomicInteger users = new AtomicInteger(1);
 
     private final Set<StoredState> open;
@@ -28,13 +29,22 @@ final class StoredState {
      * @param open holds this state until it is closed
      */
     StoredState(RocksDB db, long version, Set<StoredState> open) {
+        this(db, version, open, true);
+    }
+
+    /** Has no snapshot, and so reads whatever RocksDB has got last. */
+    static StoredState latest(RocksDB db, Set<StoredState> open) {
+        return new StoredState(db, 0, open, false);
+    }
+
+    private StoredState(RocksDB db, long version, Set<StoredState> open, boolean fixed) {
         this.open = open;
         this.db = db;
         this.version = version;
         this.reads = new ReadOptions();
         // After a lack of heap, a snapshot that nobody knows would keep the database from closing. So it comes last.
         open.add(this);
-        this.snapshot = db.getSnapshot();
+        this.snapshot = fixed ? db.getSnapshot() : null;
         reads.setSnapshot(snapshot);
     }
 
@@ -58,7 +68,7 @@ final class StoredState {
         if (open.contains(this)) {
             users.set(0);
             reads.close();
-            db.releaseSnapshot(snapshot); // accepts null, which it is if the constructor has failed
+            db.releaseSnapshot(snapshot); // accepts null
             open.remove(this);
         }
     }

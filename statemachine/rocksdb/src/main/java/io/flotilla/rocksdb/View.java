@@ -19,7 +19,8 @@ abstract class View implements ReadView {
         T run() throws E;
     }
 
-    final RowCache cache;
+    final RowSource source;
+    final KeySpace keys;
     final StoredState stored;
     /** See {@link EmptyStarts}. */
     final long version;
@@ -29,8 +30,9 @@ abstract class View implements ReadView {
     private boolean closed;
 
     /** Takes over the caller's use of {@code stored}. */
-    View(RowCache cache, StoredState stored, long version) {
-        this.cache = cache;
+    View(RowSource source, StoredState stored, long version) {
+        this.source = source;
+        this.keys = source.keys();
         this.stored = stored;
         this.version = version;
     }
@@ -52,7 +54,7 @@ abstract class View implements ReadView {
             throw new IllegalStateException("a view is valid only during the call that received it, on that thread");
         }
         if (stored.isClosed()) {
-            throw new IllegalStateException("the RocksDB database in " + cache.directory + " is closed");
+            throw new IllegalStateException("the RocksDB database in " + source.directory() + " is closed");
         }
         if (failure != null) {
             throw failure;
@@ -61,7 +63,7 @@ abstract class View implements ReadView {
 
     final UncheckedIOException fail(RocksDBException cause) {
         if (failure == null) {
-            failure = Failures.of(cache.directory, cause);
+            failure = source.onFailure(cause);
         }
         return failure;
     }
@@ -69,21 +71,21 @@ abstract class View implements ReadView {
     @Override
     public final byte @Nullable [] get(byte[] key) {
         requireUsable();
-        byte[] storedKey = Keys.stored(key);
+        byte[] storedKey = keys.stored(key);
         try {
-            return cache.get(stored, changed(), storedKey);
+            return source.get(stored, changed(), storedKey);
         } catch (RocksDBException e) {
             throw fail(e);
         } catch (RuntimeException e) { // only this replica gets it, so the application must not handle it
-            failure =
-                    new UncheckedIOException(new IOException("the row cache of " + cache.directory + " has failed", e));
+            failure = new UncheckedIOException(
+                    new IOException("the row cache of " + source.directory() + " has failed", e));
             throw failure;
         }
     }
 
     @Override
     public final List<Entry> scan(byte[] from, byte @Nullable [] to, int limit) {
-        return collect(from, to, limit, (key, cursor) -> new Entry(Keys.fromStored(key), cursor.value()));
+        return collect(from, to, limit, (key, cursor) -> new Entry(keys.fromStored(key), cursor.value()));
     }
 
     /** Returns an element for each of the first stored keys in {@code [from, to)}. */
@@ -106,12 +108,12 @@ abstract class View implements ReadView {
     public final void scan(byte[] from, byte @Nullable [] to, Visitor visitor) {
         requireUsable();
         Objects.requireNonNull(visitor, "visitor");
-        scanForward(from, to, (key, cursor) -> visitor.visit(Keys.fromStored(key), cursor.value()));
+        scanForward(from, to, (key, cursor) -> visitor.visit(keys.fromStored(key), cursor.value()));
     }
 
     private void scanForward(byte[] from, byte @Nullable [] to, ForwardScan.Step step) {
         try {
-            new ForwardScan(this, Keys.stored(from), Keys.storedBound(to), step).run();
+            new ForwardScan(this, keys.stored(from), keys.storedBound(to), step).run();
         } catch (RocksDBException e) {
             throw fail(e);
         }
@@ -121,9 +123,9 @@ abstract class View implements ReadView {
     public final void scanBackward(byte[] from, byte @Nullable [] to, Visitor visitor) {
         requireUsable();
         Objects.requireNonNull(visitor, "visitor");
-        try (Cursor cursor = new Cursor(this, Keys.stored(from), Keys.storedBound(to), false, Cursor.UNLIMITED)) {
+        try (Cursor cursor = new Cursor(this, keys.stored(from), keys.storedBound(to), false, Cursor.UNLIMITED)) {
             byte[] key = cursor.next();
-            while (key != null && visitor.visit(Keys.fromStored(key), cursor.value())) {
+            while (key != null && visitor.visit(keys.fromStored(key), cursor.value())) {
                 key = cursor.next();
             }
         } catch (RocksDBException e) {

@@ -40,7 +40,7 @@ class BoundedCompactionTest extends Replicas {
     }
 
     private static Database database(RocksDbStores stores) {
-        return stores.memtableLimit().databases().get(0);
+        return (Database) stores.memtableLimit().databases().get(0);
     }
 
     /** RocksDB's own compactions can hold the files for a moment. */

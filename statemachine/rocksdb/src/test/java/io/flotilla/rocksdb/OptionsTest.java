@@ -155,7 +155,7 @@ class OptionsTest extends Replicas {
             adjust.accept(options, root);
             options.setCreateIfMissing(true).setAllowConcurrentMemtableWrite(options.unorderedWrite());
             try (RocksDB db = RocksDB.open(options, root.resolve("a").toString())) {
-                db.put(Keys.stored(key(1)), noise(1, 100));
+                db.put(KeySpace.WHOLE.stored(key(1)), noise(1, 100));
             }
         }
         RocksDbStores stores = stores(options -> adjust.accept(options, root));

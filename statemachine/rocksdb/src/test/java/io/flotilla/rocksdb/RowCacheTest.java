@@ -278,7 +278,7 @@ class RowCacheTest extends Replicas {
                 put(cache, 1, 10);
                 assertThatThrownBy(() -> put(cache, 2, 5_000)).isInstanceOf(OutOfMemoryError.class);
             }
-            assertThat(db.get(Keys.stored(key(2)))).isNotNull();
+            assertThat(db.get(KeySpace.WHOLE.stored(key(2)))).isNotNull();
             assertThat(LastApplied.readFrom(db).index()).isEqualTo(2);
         }
     }

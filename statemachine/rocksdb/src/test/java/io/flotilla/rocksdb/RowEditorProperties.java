@@ -33,7 +33,7 @@ class RowEditorProperties {
                 } else {
                     byte key = (byte) random.nextInt(100);
                     int length = random.nextInt(-1, choice == 4 ? 100_000 : 9);
-                    editor.write(Keys.stored(new byte[] {key}), length < 0 ? null : new byte[length]);
+                    editor.write(KeySpace.WHOLE.stored(new byte[] {key}), length < 0 ? null : new byte[length]);
                     model.put(key, length);
                 }
                 check(editor.rows(), model);

@@ -216,7 +216,7 @@ class SpaceTest extends Replicas {
         new Thread(writer).start();
         try {
             await().atMost(1, TimeUnit.MINUTES)
-                    .until(() -> stores.memtableLimit().databases().stream().anyMatch(Database::isStalled));
+                    .until(() -> stores.memtableLimit().databases().stream().anyMatch(OpenDatabase::isStalled));
             await("the memtables of a stalled database count")
                     .atMost(1, TimeUnit.MINUTES)
                     .during(200, TimeUnit.MILLISECONDS)

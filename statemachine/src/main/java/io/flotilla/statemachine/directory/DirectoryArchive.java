@@ -91,6 +91,13 @@ public final class DirectoryArchive {
                 .put(encoded);
     }
 
+    static void requireMagic(byte[] start) throws IOException {
+        if (!Arrays.equals(start, MAGIC)) {
+            throw new IOException("the snapshot holds no directory; a state machine of another type has written it."
+                    + " A group needs the same kind of store on all its hosts");
+        }
+    }
+
     /** Refuses a name that could lead out of the directory, or that not every host would read alike. */
     static void requireValidName(String name) throws IOException {
         boolean valid = name.getBytes(UTF_8).length <= MAX_NAME_BYTES

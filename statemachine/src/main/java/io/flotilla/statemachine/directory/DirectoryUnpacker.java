@@ -96,9 +96,7 @@ public final class DirectoryUnpacker extends OutputStream {
     }
 
     private void onMagic() throws IOException {
-        if (!Arrays.equals(Arrays.copyOf(field.array(), field.limit()), DirectoryArchive.MAGIC)) {
-            throw new IOException("the snapshot holds no directory; a state machine of another type has written it");
-        }
+        DirectoryArchive.requireMagic(Arrays.copyOf(field.array(), field.limit()));
         expect(Expected.TYPE, Byte.BYTES);
     }
 

@@ -3,6 +3,7 @@ package io.flotilla.statemachine.directory;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -30,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Safety argument. A generation is durable before {@code CURRENT} names it, {@code CURRENT} is replaced atomically,
  * and it is durable before any other generation is deleted. So a crash at any step leaves the old state or the new one.
  */
-public final class ReplicaDirectory {
+public final class ReplicaDirectory implements StateHome {
+    private static final String SHARED_STORE = "all-groups";
     private static final String POINTER = "CURRENT";
     private static final String OWNER = "OWNER";
     private static final String NEW = ".new";
@@ -45,9 +47,29 @@ public final class ReplicaDirectory {
 
     /** @param root an absolute path */
     public ReplicaDirectory(Path root, long groupId, long replicaId) {
-        this.path = root.resolve(groupId + "-" + replicaId);
+        this(root.resolve(groupId + "-" + replicaId));
     }
 
+    private ReplicaDirectory(Path path) {
+        this.path = path;
+    }
+
+    /** The directory of the {@link SharedStore} in that root. It has the same layout, with one generation. */
+    public static ReplicaDirectory ofSharedStore(Path root) {
+        return new ReplicaDirectory(root.resolve(SHARED_STORE));
+    }
+
+    @Override
+    public boolean exists() {
+        return !Files.notExists(path);
+    }
+
+    @Override
+    public void requireOwnSnapshot(InputStream state) throws IOException {
+        DirectoryArchive.requireMagic(state.readNBytes(DirectoryArchive.MAGIC.length));
+    }
+
+    @Override
     public Path path() {
         return path;
     }
@@ -71,11 +93,13 @@ public final class ReplicaDirectory {
     }
 
     /** The text that names the owner; null if there is none, as in a directory of release 0.6. */
+    @Override
     public @Nullable String owner() throws IOException {
         return readLine(OWNER);
     }
 
     /** Creates the directory if need be, and names its owner in printable ASCII. Durable when it returns. */
+    @Override
     public void setOwner(String owner) throws IOException {
         Directories.createDurably(path);
         replaceLine(OWNER, owner);
@@ -83,6 +107,7 @@ public final class ReplicaDirectory {
     }
 
     /** Whether the directory exists, and has a generation. */
+    @Override
     public boolean hasState() throws IOException {
         return Files.isDirectory(path)
                 && Directories.list(path).stream().anyMatch(entry -> Files.isDirectory(entry.resolve("state")));
@@ -196,6 +221,7 @@ public final class ReplicaDirectory {
     }
 
     /** Deletes everything, durably. The state machine must be closed. */
+    @Override
     public void delete() throws IOException {
         Directories.delete(path);
         Path root = path.getParent();

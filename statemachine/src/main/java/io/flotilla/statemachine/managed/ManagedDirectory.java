@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * Adapts a {@link DirectoryStateMachine}, with the locking of {@link ManagedOnDisk}. Its snapshot is the packed
  * checkpoint. A restore unpacks that into a new generation, and opens it; {@link #open} need not come first.
  */
-public final class ManagedDirectory implements ManagedStateMachine {
+public final class ManagedDirectory implements ManagedStateMachine, ManagedStorage {
     private static final int BUFFER_BYTES = 256 << 10;
 
     private record Instance(DirectoryAdapter adapter, ManagedOnDisk<Checkpoint> managed) {}
@@ -66,32 +66,37 @@ public final class ManagedDirectory implements ManagedStateMachine {
         return openedIndex;
     }
 
-    /** See {@link DirectoryStateMachine#verify}. Call it after {@link #open}, before any other thread has this. */
+    @Override
+    public ManagedStorage storage() {
+        return this;
+    }
+
+    @Override
     public void verify(StopSignal stop) throws Exception {
         instance.adapter.verify(stop);
     }
 
-    /** See {@link DirectoryStateMachine#warnings}. Threading as for {@link #verify}. */
+    @Override
     public List<String> warnings() {
         return instance.adapter.warnings();
     }
 
-    /** See {@link DirectoryStateMachine#problems}. Thread safe. */
+    @Override
     public List<String> problems() {
         return instance.adapter.problems();
     }
 
-    /** See {@link DirectoryStateMachine#onStopping}. Thread safe. */
+    @Override
     public void onStopping() {
         instance.adapter.onStopping();
     }
 
-    /** See {@link DirectoryStateMachine#unflushedBytes}. Thread safe. */
+    @Override
     public long unflushedBytes() {
         return instance.adapter.unflushedBytes();
     }
 
-    /** See {@link DirectoryStateMachine#reserveUse}. Thread safe. */
+    @Override
     public ReserveUse reserveUse(ByteBuffer command) {
         return instance.adapter.reserveUse(command);
     }
@@ -195,15 +200,13 @@ public final class ManagedDirectory implements ManagedStateMachine {
         instance.managed.close();
     }
 
-    /**
-     * For a simulated crash: closes the state machine without waiting for its calls, so that it frees what the end of a
-     * process would free, such as file locks. Those calls must never continue.
-     */
+    @Override
     public void abandon() throws Exception {
         closed = true;
         instance.adapter.abandon();
     }
 
+    @Override
     public boolean isClosed() {
         return closed;
     }

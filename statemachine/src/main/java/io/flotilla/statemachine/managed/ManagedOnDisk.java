@@ -40,6 +40,11 @@ public final class ManagedOnDisk<C> extends ManagedBatching<C> {
     }
 
     @Override
+    public @Nullable ManagedStorage storage() {
+        return machine instanceof ManagedStorage storage ? storage : null;
+    }
+
+    @Override
     public long open(StopSignal stop) throws Exception {
         synchronized (exclusive) {
             requireOpen();

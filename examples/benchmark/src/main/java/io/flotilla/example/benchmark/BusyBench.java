@@ -30,8 +30,14 @@ public final class BusyBench {
     @Option(names = "--groups", description = "Groups, each with three replicas and one outstanding write.")
     private int groups = 2_000;
 
-    @Option(names = "--machine", description = "Where the state is: rocksdb or memory.")
+    @Option(names = "--machine", description = "Where the state is: rocksdb, shared (one database) or memory.")
     private String machine = "rocksdb";
+
+    @Option(
+            names = "--starts",
+            description =
+                    "No load: time the first start, add 100 rows to each group, kill all hosts, and time their restart.")
+    private boolean starts;
 
     @Option(names = "--warmup", description = "Seconds of load before the measurement.")
     private int warmupSeconds = 60;
@@ -50,10 +56,12 @@ public final class BusyBench {
     private BusyBench() {}
 
     private BusyBench validated() {
-        Flags.requireWithin("--groups", groups, 1, 50_000);
+        Flags.requireWithin("--groups", groups, 1, 100_000);
         Flags.requireWithin("--warmup", warmupSeconds, 0, 3600);
         Flags.requireWithin("--seconds", seconds, 1, 3600);
-        Flags.require(machine.equals("rocksdb") || machine.equals("memory"), "--machine must be rocksdb or memory");
+        Flags.require(
+                List.of("rocksdb", "shared", "memory").contains(machine),
+                "--machine must be rocksdb, shared or memory");
         return this;
     }
 
@@ -68,8 +76,12 @@ public final class BusyBench {
         Directories.makeEmpty(bench.directory);
         try {
             bench.start(line);
-            bench.measureLoad(line);
-            bench.measureRestart(line);
+            if (bench.starts) {
+                bench.measureRestartOfAll(line);
+            } else {
+                bench.measureLoad(line);
+                bench.measureRestart(line);
+            }
         } finally {
             Benchmark.putEnvironment(line);
             System.out.println(line);
@@ -84,18 +96,39 @@ public final class BusyBench {
         for (int number = 0; number < Target.REPLICAS; number++) {
             hosts.add(launch(number));
         }
-        while (!ask(hosts, BusyHost.SPREAD).stream().allMatch(report -> report.ready() && report.misplaced() == 0)) {
+        awaitReady(startNs);
+        while (!starts
+                && !ask(hosts, BusyHost.SPREAD).stream()
+                        .allMatch(report -> report.ready() && report.misplaced() == 0)) {
             pause(startNs, "the leaders are not spread");
         }
         line.put("start_s", secondsSince(startNs));
     }
 
-    /** The host gets a heap of 512 MB, and this JVM's -XX flags. */
+    private void awaitReady(long startNs) throws IOException, InterruptedException {
+        while (!ask(hosts, BusyHost.REPORT).stream().allMatch(Report::ready)) {
+            pause(startNs, "the hosts are not ready");
+        }
+    }
+
+    private void measureRestartOfAll(JsonLine line) throws IOException, InterruptedException {
+        ask(hosts, BusyHost.FILL);
+        hosts.forEach(ChildJvm::kill);
+        long startNs = System.nanoTime();
+        for (int number = 0; number < hosts.size(); number++) {
+            hosts.set(number, launch(number));
+        }
+        awaitReady(startNs);
+        line.put("restart_s", secondsSince(startNs)).put("peak_rss_mb", peakResidentKb / 1024);
+    }
+
+    /** The host gets a heap of 512 MB, or 2 GB for over 50,000 groups, and this JVM's -XX flags. */
     private Process launch(int number) throws IOException {
+        String heap = groups > 50_000 ? "2g" : "512m";
         String[] flags = Stream.concat(
                         ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
                                 .filter(flag -> flag.startsWith("-XX:")),
-                        Stream.of("-Xms512m", "-Xmx512m", "-XX:+ExitOnOutOfMemoryError"))
+                        Stream.of("-Xms" + heap, "-Xmx" + heap, "-XX:+ExitOnOutOfMemoryError"))
                 .toArray(String[]::new);
         ChildJvm jvm = ChildJvm.of(BusyHost.class, flags)
                 .with(number, directory.resolve(Cluster.hostId(number)), groups, machine)

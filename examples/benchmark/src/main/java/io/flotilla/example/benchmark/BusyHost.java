@@ -12,10 +12,13 @@ import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.LongAdder;
 import org.HdrHistogram.Histogram;
@@ -34,6 +37,15 @@ public final class BusyHost {
     /** As {@link #LOAD}, and begins the next period of the latencies. */
     static final String MEASURE = "measure";
 
+    /** The request that only asks for a report. */
+    static final String REPORT = "report";
+
+    /** The request that adds {@value #FILLED_ROWS} rows to each group of this host's share. */
+    static final String FILL = "fill";
+
+    static final int FILLED_ROWS = 100;
+
+    private static final int CONCURRENT_FILLS = 500;
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final byte[] PAYLOAD = new byte[16];
 
@@ -64,7 +76,7 @@ public final class BusyHost {
         this.writing = new AtomicIntegerArray(groups);
     }
 
-    /** The arguments are its zero-based number, its directory, the groups, memory or rocksdb, and the three ports. */
+    /** The arguments are its zero-based number, its directory, the groups, the kind of state, and the three ports. */
     public static void main(String[] arguments) throws IOException {
         int number = Integer.parseInt(arguments[0]);
         Path directory = Path.of(arguments[1]);
@@ -86,10 +98,13 @@ public final class BusyHost {
                 .listenAddress("127.0.0.1:" + ports.get(number))
                 .build());
         host.setAddresses(addresses);
-        StateMachineFactory factory = arguments[3].equals("rocksdb")
-                ? RowMachine.stores(directory.resolve("state"), groups)
-                        .factory((group, replica) -> new RowMachine(new CountingMachine()))
-                : StateMachineFactory.concurrent((group, replica) -> new CountingMachine());
+        StateMachineFactory.Maker<RowMachine> rows = (group, replica) -> new RowMachine(new CountingMachine());
+        StateMachineFactory factory = switch (arguments[3]) {
+            case "rocksdb" ->
+                RowMachine.stores(directory.resolve("state"), groups).factory(rows);
+            case "shared" -> RowMachine.sharedStore(directory.resolve("state")).factory(rows);
+            default -> StateMachineFactory.concurrent((group, replica) -> new CountingMachine());
+        };
         if (host.groups().recorded().isEmpty()) {
             for (int group = 0; group < groups; group++) {
                 host.startReplica(GroupConfig.founding(Cluster.groupId(group), number + 1L, members), factory);
@@ -104,6 +119,10 @@ public final class BusyHost {
     private void serve() throws IOException {
         BufferedReader requests = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String request = requests.readLine(); request != null; request = requests.readLine()) {
+            if (request.equals(FILL)) {
+                fill();
+            }
+            boolean loads = request.equals(LOAD) || request.equals(MEASURE);
             int misplaced = 0;
             for (int group = 0; group < writing.length(); group++) {
                 boolean leads = leads(group);
@@ -113,7 +132,7 @@ public final class BusyHost {
                         var unused = host.transferLeadership(Cluster.groupId(group), number + 1L, TIMEOUT);
                     }
                 }
-                if (leads && !request.equals(SPREAD) && writing.compareAndSet(group, 0, 1)) {
+                if (leads && loads && writing.compareAndSet(group, 0, 1)) {
                     write(group);
                 }
             }
@@ -129,6 +148,18 @@ public final class BusyHost {
                             Meter.residentKb(),
                             request.equals(MEASURE) ? descriptors() : 0)));
         }
+    }
+
+    private void fill() {
+        byte[] command = RowMachine.fill(FILLED_ROWS, PAYLOAD.length);
+        Deque<CompletableFuture<?>> calls = new ArrayDeque<>();
+        for (int group = number; group < writing.length(); group += Target.REPLICAS) {
+            calls.add(host.propose(Cluster.groupId(group), command, TIMEOUT.multipliedBy(6)));
+            if (calls.size() > CONCURRENT_FILLS) {
+                calls.remove().join();
+            }
+        }
+        calls.forEach(CompletableFuture::join);
     }
 
     private static int descriptors() {

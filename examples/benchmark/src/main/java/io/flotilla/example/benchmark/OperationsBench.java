@@ -49,6 +49,12 @@ public final class OperationsBench {
     @Option(names = "--dir", description = "Data directory; emptied before the run. The hosts' logs stay in it.")
     private Path directory = Path.of("examples/target/benchmark").toAbsolutePath();
 
+    @Option(
+            names = "--rows",
+            description =
+                    "Keep this many rows of 1 KB for each group in a SharedRocksDb. Then only add a host, and destroy nine tenths of the groups.")
+    private int rows;
+
     @Option(names = "--skip", split = ",", description = "Operations to leave out, for a shorter run.")
     private List<String> skipped = List.of();
 
@@ -57,6 +63,7 @@ public final class OperationsBench {
     private OperationsBench validated() {
         Flags.requireWithin("--groups", groups, 1, 50_000);
         Flags.requireWithin("--writes", writesPerSecond, 0, 100_000);
+        Flags.requireWithin("--rows", rows, 0, 10_000);
         Flags.require(OPTIONAL.containsAll(skipped), "--skip takes only " + OPTIONAL + ", not " + skipped);
         return this;
     }
@@ -73,7 +80,7 @@ public final class OperationsBench {
                 .put("writes_per_s", options.writesPerSecond);
         Benchmark.putEnvironment(line);
         System.out.println(line);
-        try (OperationsCluster hosts = new OperationsCluster(options.directory, options.groups)) {
+        try (OperationsCluster hosts = new OperationsCluster(options.directory, options.groups, options.rows > 0)) {
             List.of(1, 2, 3, 4).forEach(hosts::start);
             List<String> seeds = List.of(hosts.address(1), hosts.address(2), hosts.address(3));
             try (ClusterClient client = ClusterClient.open(ClientConfig.builder(Cluster.DEPLOYMENT, seeds, Wiring.tcp())
@@ -86,6 +93,7 @@ public final class OperationsBench {
 
     private static final class Run {
         private final int groups;
+        private final int rows;
         private final List<String> skipped;
         private final OperationsCluster hosts;
         private final ClusterClient client;
@@ -99,6 +107,7 @@ public final class OperationsBench {
 
         Run(OperationsBench options, OperationsCluster hosts, ClusterClient client, SteadyWrites writes) {
             this.groups = options.groups;
+            this.rows = options.rows;
             this.skipped = options.skipped;
             this.hosts = hosts;
             this.client = client;
@@ -112,6 +121,10 @@ public final class OperationsBench {
             }
             writeTo(LAST_GROUP + 1, STANDING_GROUPS);
             measure("create", () -> electing(FIRST_TERM * groups, 1, "create"));
+            if (rows > 0) {
+                measureSharedStore();
+                return;
+            }
             measure("first-write", () -> hosts.loop(1, "first-write"));
             measure(
                     "first-write-of-client",
@@ -132,6 +145,24 @@ public final class OperationsBench {
             downHosts = List.of();
             writeTo(LAST_GROUP + 1, STANDING_GROUPS);
             measure("destroy", () -> hosts.loop(OBSERVER, "destroy"));
+        }
+
+        private void measureSharedStore() throws InterruptedException {
+            measure("fill", () -> hosts.loop(1, "fill " + rows));
+            writeTo(1, groups);
+            measure("add", () -> hosts.loop(1, "add h4 " + hosts.address(4)));
+            writeTo(LAST_GROUP + 1, STANDING_GROUPS);
+            long before = hosts.stateBytes(OBSERVER);
+            long startNs = System.nanoTime();
+            measure("destroy-most", () -> hosts.loop(OBSERVER, "destroy-most"));
+            while (hosts.stateBytes(OBSERVER) > before / 2 && System.nanoTime() - startNs < TIMEOUT.toNanos()) {
+                Thread.sleep(SETTLE_MS);
+            }
+            System.out.println(new JsonLine()
+                    .put("operation", "reclaim")
+                    .put("seconds", TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNs))
+                    .put("bytes_before", before)
+                    .put("bytes", hosts.stateBytes(OBSERVER)));
         }
 
         /** Also measures what those writes cost. */

@@ -7,6 +7,7 @@ import io.flotilla.example.infrastructure.ChildJvm;
 import io.flotilla.example.infrastructure.CpuTimes;
 import io.flotilla.example.infrastructure.Directories;
 import io.flotilla.example.infrastructure.Ports;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
@@ -25,16 +26,27 @@ final class OperationsCluster implements AutoCloseable {
 
     private final Path directory;
     private final int groups;
+    private final boolean shared;
     private final List<Integer> ports;
     private final SortedMap<Integer, Process> running = new TreeMap<>();
     /** The CPU time of the processes that have ended. */
     private long endedNanos;
 
-    OperationsCluster(Path directory, int groups) throws IOException {
+    OperationsCluster(Path directory, int groups, boolean shared) throws IOException {
+        this.shared = shared;
         this.directory = directory;
         this.groups = groups;
         this.ports = Ports.free(HOSTS);
         Directories.makeEmpty(directory);
+    }
+
+    /** The size of that host's shared store. */
+    long stateBytes(int host) {
+        File[] files = directory
+                .resolve("data/h" + host + "/state/all-groups/initial/state")
+                .toFile()
+                .listFiles();
+        return Stream.of(Objects.requireNonNull(files)).mapToLong(File::length).sum();
     }
 
     String address(int host) {
@@ -49,7 +61,7 @@ final class OperationsCluster implements AutoCloseable {
                         Stream.of("-Xms512m", "-Xmx512m", "-XX:+ExitOnOutOfMemoryError"))
                 .toArray(String[]::new);
         ChildJvm jvm = ChildJvm.of(OperationsHost.class, flags)
-                .with(host, directory.resolve("data/h" + host), groups)
+                .with(host, directory.resolve("data/h" + host), groups, shared)
                 .with(ports.toArray())
                 .logErrorsTo(directory.resolve("h" + host + ".log"));
         jvm.builder().environment().putIfAbsent("LOG", "info");

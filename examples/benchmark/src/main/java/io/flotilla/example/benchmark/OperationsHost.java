@@ -50,7 +50,7 @@ public final class OperationsHost {
     static final int STANDING_GROUPS = 100;
     static final List<String> FIRST_HOSTS = List.of("h1", "h2", "h3");
 
-    private static final StateMachineFactory FACTORY = StateMachineFactory.inMemory((group, replica) -> new Counter());
+    private static final int ROW_BYTES = 1_000;
 
     /** @param first the first failure; empty if there is none */
     record Failures(long count, String first) {
@@ -82,12 +82,17 @@ public final class OperationsHost {
     private final NodeHost host;
     private final String id;
     private final int groupCount;
+    private final StateMachineFactory factory;
     private final Queue<String> lostPeers = new ConcurrentLinkedQueue<>();
     private List<CompletableFuture<?>> calls = List.of();
 
-    private OperationsHost(int number, Path directory, int groupCount, List<String> ports) {
+    private OperationsHost(int number, Path directory, int groupCount, boolean shared, List<String> ports) {
         this.id = "h" + number;
         this.groupCount = groupCount;
+        this.factory = shared
+                ? RowMachine.sharedStore(directory.resolve("state"))
+                        .factory((group, replica) -> new RowMachine(new CountingMachine()))
+                : StateMachineFactory.inMemory((group, replica) -> new Counter());
         Map<String, String> original = new TreeMap<>();
         for (int i = 0; i < FIRST_HOSTS.size(); i++) {
             original.put(FIRST_HOSTS.get(i), "127.0.0.1:" + ports.get(i));
@@ -98,7 +103,7 @@ public final class OperationsHost {
                         .listenAddress("127.0.0.1:" + ports.get(number - 1))
                         .addresses(original)
                         .clients(ClientAccess.writers(ClientAccess.ANY_CLIENT))
-                        .resolver(group -> FACTORY)
+                        .resolver(group -> factory)
                         .listener(new HostListener() {
                             @Override
                             public void onDisconnected(String hostId, String reason) {
@@ -108,15 +113,16 @@ public final class OperationsHost {
                         .build());
     }
 
-    /** The arguments are its number from 1, its directory, the number of groups, and the ports of all hosts. */
+    /** The arguments are its number from 1, its directory, the number of groups, whether they share a database, and the ports of all hosts. */
     public static void main(String[] arguments) throws IOException, InterruptedException {
         OperationsHost process = new OperationsHost(
                 Integer.parseInt(arguments[0]),
                 Path.of(arguments[1]),
                 Integer.parseInt(arguments[2]),
-                List.of(arguments).subList(3, arguments.length));
+                Boolean.parseBoolean(arguments[3]),
+                List.of(arguments).subList(4, arguments.length));
         try (NodeHost host = process.host) {
-            if (!host.groups().startAllAsync(group -> FACTORY).join().isEmpty()) {
+            if (!host.groups().startAllAsync(group -> process.factory).join().isEmpty()) {
                 throw new IllegalStateException("not every replica has started: " + host.status());
             }
             BufferedReader requests = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
@@ -156,6 +162,11 @@ public final class OperationsHost {
         return switch (words.get(0)) {
             case "create" -> group -> groups.create(group, FIRST_HOSTS, TIMEOUT);
             case "first-write" -> group -> host.sessions().propose(group, new byte[16], TIMEOUT);
+            case "fill" ->
+                group -> host.sessions()
+                        .propose(group, RowMachine.fill(Integer.parseInt(words.get(1)), ROW_BYTES), TIMEOUT);
+            case "destroy-most" ->
+                group -> group % 10 == 0 ? CompletableFuture.completedFuture(null) : groups.destroy(group, TIMEOUT);
             case "transfer" ->
                 group -> groups.transferLeadership(group, groups.leader(group).replicaId() % 3 + 1, TIMEOUT);
             case "snapshot" -> group -> groups.snapshot(group, TIMEOUT);

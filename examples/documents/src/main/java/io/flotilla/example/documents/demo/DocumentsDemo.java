@@ -6,6 +6,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.LogEntry;
 import io.flotilla.example.documents.DocumentsClient;
 import io.flotilla.example.documents.DocumentsServer;
+import io.flotilla.example.documents.SharedDocumentsServer;
 import io.flotilla.example.infrastructure.Hosts;
 import io.flotilla.example.infrastructure.Servers;
 import io.flotilla.server.ClusterAdmin;
@@ -45,7 +46,11 @@ public final class DocumentsDemo {
     /** The argument is an empty directory. Exits with 1 if a write is lost or the replicas differ. */
     public static void main(String[] args) throws IOException {
         boolean passed;
-        try (var servers = new Servers("documents", DocumentsServer.class, Path.of(args[0]), Servers.ALL.size());
+        try (var servers = new Servers(
+                        "documents",
+                        args.length > 1 ? SharedDocumentsServer.class : DocumentsServer.class,
+                        Path.of(args[0]),
+                        Servers.ALL.size());
                 var client = servers.connect()) {
             passed = new DocumentsDemo(servers, client).run();
         }

@@ -1,0 +1,210 @@
+package io.flotilla.rocksdb;
+
+import io.flotilla.StateHash;
+import io.flotilla.statemachine.OnDiskStateMachine;
+import io.flotilla.statemachine.ReserveUse;
+import io.flotilla.statemachine.StopSignal;
+import io.flotilla.statemachine.StoppedException;
+import io.flotilla.statemachine.StorageFullException;
+import io.flotilla.statemachine.managed.ManagedStorage;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.RocksDBException;
+
+/** Runs a {@link RocksDbStateMachine} on its replica's rows in a {@link SharedDatabase}. */
+class SharedAdapter extends Adapter implements OnDiskStateMachine<SharedAdapter.Capture>, ManagedStorage {
+    /** What a replica needs from its store. */
+    record Place(RowBudget budget, SharedDatabase database, long groupId, long replicaId) {}
+
+    /** The state for a snapshot. */
+    record Capture(SnapshotView view, LastApplied progress) {}
+
+    private final Place place;
+    private final SharedDatabase database;
+    private final AtomicBoolean closed = new AtomicBoolean();
+    private final Set<SnapshotView> hashViews = ConcurrentHashMap.newKeySet();
+    private long groupUid;
+    private volatile @Nullable SharedRows rows;
+    private volatile boolean stopping;
+
+    /** The first sync that covers the applied state. */
+    private long coveringSync;
+    // The applied index at the last call of durableIndex, and the first sync that covers it.
+    private long askedIndex;
+    private long askedSync;
+    private long durableIndex;
+
+    SharedAdapter(RocksDbStateMachine machine, Place place) {
+        super(machine, place.budget);
+        this.place = place;
+        this.database = place.database;
+        database.retain();
+    }
+
+    @Override
+    public final void setGroupUid(long uid) {
+        groupUid = uid;
+    }
+
+    final byte[] catalogKey() {
+        return Catalog.keyOf(place.groupId, place.replicaId, groupUid);
+    }
+
+    @Override
+    public final long open(StopSignal stop) {
+        Catalog.Entry entry = database.entry(catalogKey());
+        use(entry == null ? new Catalog.Entry(database.newCopy(), new LastApplied(0, 0)) : entry);
+        return progress().index();
+    }
+
+    private void use(Catalog.Entry entry) {
+        rows = new SharedRows(database, catalogKey(), entry, keysOf(entry.copy()), () -> stopping);
+        startAt(entry.progress());
+        afterCommit();
+        askedIndex = 0;
+        durableIndex = 0;
+    }
+
+    KeySpace keysOf(long copy) {
+        return KeySpace.ofCopy(copy);
+    }
+
+    final SharedRows rows() {
+        SharedRows open = rows;
+        if (open == null || closed.get()) {
+            throw new IllegalStateException("the state machine is not open");
+        }
+        return open;
+    }
+
+    @Override
+    final BatchView newBatch() {
+        return rows().newBatch();
+    }
+
+    @Override
+    final void afterCommit() {
+        coveringSync = database.nextSync();
+    }
+
+    /** An install or a close may let the rows be deleted, so the view counts only if neither came before it. */
+    @Override
+    final SnapshotView newSnapshot() {
+        while (true) {
+            SharedRows before = rows();
+            SnapshotView view = before.newSnapshot();
+            if (before.equals(rows) && !closed.get()) {
+                return view;
+            }
+            view.release();
+        }
+    }
+
+    @Override
+    final StateHash newHash() {
+        return database.newHash(newSnapshot(), hashViews);
+    }
+
+    @Override
+    public final @Nullable Object lookup(Object query) throws Exception {
+        database.retain();
+        try {
+            return super.lookup(query);
+        } finally {
+            database.release();
+        }
+    }
+
+    @Override
+    public final ReserveUse reserveUse(ByteBuffer command) {
+        try {
+            return Objects.requireNonNullElse(super.reserveUse(command), ReserveUse.NONE);
+        } catch (Throwable e) { // user code may throw anything, for example for a malformed command
+            return ReserveUse.NONE;
+        }
+    }
+
+    @Override
+    public final void sync() throws StorageFullException {
+        try {
+            database.sync(coveringSync, () -> stopping);
+        } catch (UncheckedIOException e) {
+            if (Objects.requireNonNull(e.getCause()).getCause() instanceof StorageFullException full) {
+                throw full; // the memtables still have all rows
+            }
+            throw e;
+        }
+    }
+
+    /** The first replica whose state has waited for a round of the engine syncs, and that sync serves the others. */
+    @Override
+    public long durableIndex() {
+        if (database.hasSynced(coveringSync)) {
+            durableIndex = progress().index();
+        } else if (askedIndex > 0 && database.hasSynced(askedSync)) {
+            durableIndex = askedIndex;
+        }
+        askedIndex = progress().index();
+        askedSync = coveringSync;
+        return durableIndex;
+    }
+
+    @Override
+    public final Capture prepareSnapshot() {
+        return new Capture(newSnapshot(), progress());
+    }
+
+    @Override
+    public final void saveSnapshot(Capture capture, OutputStream out, StopSignal stop)
+            throws IOException, StoppedException {
+        try {
+            RowStream.write(capture.view, capture.progress, out, stop);
+        } finally {
+            capture.view.release();
+        }
+    }
+
+    @Override
+    public void recoverFromSnapshot(InputStream in, StopSignal stop) throws IOException, StoppedException {
+        long oldCopy = rows().copy;
+        try (RowInstall install = new RowInstall(database, stop)) {
+            LastApplied progress = RowStream.read(in, stop, install::add);
+            use(install.finish(catalogKey(), oldCopy, progress));
+        } catch (RocksDBException e) {
+            throw database.onFailure(e);
+        }
+        database.dead.add(oldCopy);
+        database.sync(coveringSync, stop);
+    }
+
+    @Override
+    public final void onStopping() {
+        stopping = true;
+    }
+
+    @Override
+    public final boolean isClosed() {
+        return closed.get();
+    }
+
+    @Override
+    public final void abandon() {
+        close();
+    }
+
+    @Override
+    public final void close() {
+        if (closed.compareAndSet(false, true)) {
+            OpenDatabase.dropHashes(hashViews);
+            database.release();
+        }
+    }
+}

@@ -1,0 +1,227 @@
+package io.flotilla.rocksdb;
+
+import static io.flotilla.rocksdb.SharedStage.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.StoppedHost;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.statemachine.directory.Directories;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What an operator does with a host whose groups share a store, and gets wrong. */
+@SuppressWarnings("NullAway.Init") // set by JUnit, or before each test
+class SharedHostTest {
+    @TempDir
+    private Path root;
+
+    private SharedStage hosts;
+    private RocksDbStores separate;
+
+    @BeforeEach
+    void startHosts() {
+        hosts = new SharedStage(root, 1);
+        separate = new RocksDbStores(root.resolve("separate"), Replicas.MEMORY_BYTES);
+    }
+
+    @AfterEach
+    void closeHosts() {
+        hosts.close();
+        separate.close();
+    }
+
+    private void useSeparateDatabases(String id) {
+        hosts.others.put(id, separate.factory((group, replica) -> new Notes()));
+    }
+
+    private void foundWithRow(long group, int members) {
+        hosts.found(group, members);
+        hosts.write("h1", group, "group=" + group);
+        SharedStage.HOSTS.subList(0, members).forEach(id -> hosts.awaitCompaction(id, group));
+    }
+
+    private List<String> problems(String id) {
+        return hosts.host(id).health().problems();
+    }
+
+    @Test
+    void exportStartsAnotherGroupInTheSameStore() {
+        foundWithRow(1, 1);
+        hosts.host("h1").exportSnapshot(1, root.resolve("export"));
+        hosts.host("h1")
+                .groups()
+                .importSnapshot(
+                        GroupConfig.founding(2, 1, Map.of(1L, "h1")), root.resolve("export"), hosts.factory("h1"));
+        hosts.write("h1", 2, "more=1");
+        hosts.kill("h1");
+
+        assertThat(hosts.start("h1")).isEmpty();
+        assertThat(hosts.read("h1", 1)).isEqualTo("group=1");
+        assertThat(hosts.read("h1", 2)).isEqualTo("group=1 more=1");
+    }
+
+    @Test
+    void rebuildAndDestructionLeaveNoRows() {
+        foundWithRow(1, 3);
+        foundWithRow(2, 3);
+
+        hosts.await(hosts.host("h3").groups().rebuild(1, TIMEOUT));
+        hosts.await(hosts.host("h1").groups().destroy(2, TIMEOUT));
+
+        assertThat(hosts.read("h3", 1)).isEqualTo("group=1");
+        hosts.until(() -> hosts.storedRows("h1") == 1 && hosts.storedRows("h3") == 1);
+    }
+
+    @Test
+    void replicaThatIsDiscardedOfflineIsDeletedAtTheNextStart() {
+        foundWithRow(1, 1);
+        foundWithRow(2, 1);
+        hosts.kill("h1");
+        try (StoppedHost stopped = hosts.stage.stopped("h1")) {
+            stopped.verify(1);
+            stopped.discard(2);
+        }
+
+        assertThat(hosts.start("h1")).isEmpty();
+
+        hosts.until(() -> hosts.storedRows("h1") == 1);
+        assertThat(hosts.read("h1", 1)).isEqualTo("group=1");
+    }
+
+    @Test
+    void storeOfAnotherHostIsRefusedAndKept() throws IOException {
+        foundWithRow(1, 3);
+        hosts.kill("h1");
+        hosts.kill("h2");
+        swap("h1", "h2");
+
+        assertThat(hosts.start("h1").get(1L))
+                .hasMessageContaining("host=h2")
+                .hasMessageContaining("mount this host's own disks");
+
+        hosts.kill("h1");
+        swap("h1", "h2");
+        assertThat(hosts.start("h1")).isEmpty();
+        assertThat(hosts.start("h2")).isEmpty();
+        assertThat(hosts.read("h2", 1)).isEqualTo("group=1");
+    }
+
+    private void swap(String one, String other) throws IOException {
+        Files.move(root.resolve(one), root.resolve("swap"));
+        Files.move(root.resolve(other), root.resolve(one));
+        Files.move(root.resolve("swap"), root.resolve(other));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void replicaIsNotStartedInTheOtherKindOfStore(boolean wasShared) {
+        if (!wasShared) {
+            useSeparateDatabases("h1");
+        }
+        foundWithRow(1, 1);
+        hosts.kill("h1");
+        switchStore("h1");
+
+        assertThat(hosts.start("h1").get(1L)).hasMessageContaining("start it with the kind of store that created it");
+
+        hosts.kill("h1");
+        switchStore("h1");
+        assertThat(hosts.start("h1")).isEmpty();
+        assertThat(hosts.read("h1", 1)).isEqualTo("group=1");
+    }
+
+    private void switchStore(String id) {
+        if (hosts.others.remove(id) == null) {
+            useSeparateDatabases(id);
+        }
+    }
+
+    @Test
+    void rootOfTheOtherKindOfStoreIsRefused() {
+        useSeparateDatabases("h2");
+        foundWithRow(1, 2);
+
+        assertThatThrownBy(() -> SharedRocksDb.open(root.resolve("separate"), Replicas.MEMORY_BYTES))
+                .hasMessageContaining("open it with RocksDbStores");
+        try (RocksDbStores wrong = new RocksDbStores(root.resolve("h1"), Replicas.MEMORY_BYTES)) {
+            assertThatThrownBy(() -> wrong.factory((group, replica) -> new Notes()))
+                    .hasMessageContaining("open it with SharedRocksDb");
+        }
+        assertThat(hosts.await(hosts.host("h1").groups().checkConsistency(1, TIMEOUT))
+                        .isConsistent())
+                .as("both stores compute the same hash")
+                .isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"h1", "h2"})
+    void snapshotOfTheOtherKindOfStoreIsRefused(String withSeparateDatabases) {
+        useSeparateDatabases(withSeparateDatabases);
+        foundWithRow(1, 1);
+        hosts.host("h1").exportSnapshot(1, root.resolve("export"));
+
+        var added = hosts.host("h1").addMember(1, "h2", "", Duration.ofSeconds(20));
+        hosts.until(() -> problems("h2").toString().contains("the same kind of store on all its hosts"));
+        hosts.until(added::isCompletedExceptionally);
+        assertThatThrownBy(() -> hosts.host("h2")
+                        .groups()
+                        .importSnapshot(
+                                GroupConfig.founding(2, 1, Map.of(1L, "h2")),
+                                root.resolve("export"),
+                                hosts.factory("h2")))
+                .isInstanceOf(FlotillaException.class)
+                .hasMessageContaining("the same kind of store on all its hosts");
+        assertThat(hosts.read("h1", 1)).isEqualTo("group=1");
+    }
+
+    @Test
+    void damageMarksAllGroupsOnceAndItsRemedyWorks() throws IOException {
+        foundWithRow(1, 3);
+        foundWithRow(2, 3);
+        damageFirstBlock("h1");
+        hosts.await(hosts.host("h1").transferLeadership(2, 1, TIMEOUT));
+
+        assertThatThrownBy(() -> hosts.read("h1", 1)).hasStackTraceContaining("is damaged");
+
+        hosts.until(() -> hosts.host("h2").leader(2).replicaId() > 1);
+        assertThat(problems("h1"))
+                .filteredOn(line -> line.contains("damaged"))
+                .singleElement()
+                .asString()
+                .contains("move the directory all-groups away");
+        assertThatThrownBy(() -> hosts.await(hosts.host("h1").groups().rebuild(2, TIMEOUT)))
+                .hasMessageContaining("cannot be rebuilt here");
+
+        hosts.kill("h1");
+        Directories.delete(root.resolve("h1/all-groups"));
+        Map<Long, FlotillaException> failed = hosts.start("h1");
+        assertThat(failed).containsOnlyKeys(1L, 2L);
+        failed.keySet().forEach(group -> hosts.await(hosts.host("h1").groups().rebuild(group, TIMEOUT)));
+        assertThat(hosts.read("h1", 1)).isEqualTo("group=1");
+        assertThat(hosts.read("h1", 2)).isEqualTo("group=2");
+        hosts.runUntil(() -> problems("h1").isEmpty(), 60_000);
+        assertThat(problems("h1")).isEmpty();
+    }
+
+    /** The block is not cached yet, because the replicas have not read since the flush. */
+    private void damageFirstBlock(String id) throws IOException {
+        SharedDatabase database = hosts.store(id).database();
+        database.flush();
+        FileKind.flip(
+                database.directory.resolve(
+                        new DatabaseFiles(database.directory).endingWith(".sst").get(0)),
+                80);
+    }
+}

@@ -1,0 +1,108 @@
+package io.flotilla.rocksdb;
+
+import static io.flotilla.rocksdb.Replica.key;
+import static io.flotilla.rocksdb.Replica.noise;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.flotilla.statemachine.Command;
+import io.flotilla.statemachine.Result;
+import io.flotilla.statemachine.StorageFullException;
+import io.flotilla.statemachine.managed.ManagedStateMachine;
+import io.flotilla.statemachine.testkit.CommandList;
+import io.flotilla.statemachine.testkit.SmallDisk;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The disk space of a shared store. */
+class SharedSpaceTest {
+    private static final int ROW_BYTES = 50_000;
+
+    /** Each command adds a row. The answer is the number of rows. */
+    private static final class Rows implements RocksDbStateMachine {
+        @Override
+        public Result update(Command command, WriteView store) {
+            store.put(key(command.index()), noise(command.index(), ROW_BYTES));
+            return Result.NONE;
+        }
+
+        @Override
+        public Object lookup(Object query, ReadView store) {
+            return store.scan(new byte[0], null, Integer.MAX_VALUE).size();
+        }
+    }
+
+    private static ManagedStateMachine open(SharedRocksDb store, long group) throws Exception {
+        ManagedStateMachine machine = store.factory((id, replica) -> new Rows()).make(group, 1);
+        machine.open(() -> false);
+        return machine;
+    }
+
+    private static void add(ManagedStateMachine machine, long index) throws Exception {
+        machine.update(new CommandList(index, List.of(new byte[0])));
+    }
+
+    @Test
+    void spaceOfDeletedReplicasComesBackAfterARestartToo(@TempDir Path root) throws Exception {
+        double before;
+        try (SharedRocksDb store = SharedRocksDb.open(root, Replicas.MEMORY_BYTES)) {
+            for (int group = 0; group < 100; group++) {
+                try (ManagedStateMachine machine = open(store, group)) {
+                    add(machine, 1);
+                    add(machine, 2);
+                }
+            }
+            store.database().flush();
+            before = store.metric(RocksDbMetric.DISK_BYTES);
+            for (int group = 0; group < 100; group++) {
+                if (group % 10 != 0) {
+                    store.database().delete(group, 1, () -> false);
+                }
+            }
+        }
+        try (SharedRocksDb store = SharedRocksDb.open(root, Replicas.MEMORY_BYTES);
+                ManagedStateMachine kept = open(store, 50)) {
+            await().atMost(Duration.ofSeconds(30)).until(() -> {
+                store.reclaim();
+                return store.metric(RocksDbMetric.DISK_BYTES) < before / 4;
+            });
+            assertThat(kept.lookup("rows")).isEqualTo(2);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void fullDiskFailsWritesKeepsReadsAndResumes(@TempDir Path scratch) throws Exception {
+        try (SmallDisk disk = SmallDisk.mount(scratch, 64)) {
+            try (SharedRocksDb store = SharedRocksDb.open(disk.path(), Replicas.MEMORY_BYTES);
+                    ManagedStateMachine first = open(store, 1);
+                    ManagedStateMachine second = open(store, 2)) {
+                add(first, 1);
+                add(second, 1);
+                disk.fillUp();
+
+                assertThatThrownBy(() -> add(first, 2)).hasStackTraceContaining(StorageFullException.class.getName());
+                assertThatThrownBy(second::sync).isInstanceOf(StorageFullException.class);
+                assertThat(second.durableIndex()).isZero();
+                assertThat(first.lookup("rows")).isEqualTo(1);
+
+                disk.free();
+                await().atMost(Duration.ofSeconds(60))
+                        .ignoreExceptionsInstanceOf(StorageFullException.class)
+                        .untilAsserted(second::sync);
+                add(second, 2);
+            }
+            try (SharedRocksDb store = SharedRocksDb.open(disk.path(), Replicas.MEMORY_BYTES);
+                    ManagedStateMachine first = open(store, 1);
+                    ManagedStateMachine second = open(store, 2)) {
+                assertThat(first.lookup("rows")).isEqualTo(1);
+                assertThat(second.lookup("rows")).isEqualTo(2);
+            }
+        }
+    }
+}

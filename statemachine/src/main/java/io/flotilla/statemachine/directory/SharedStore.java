@@ -1,0 +1,23 @@
+package io.flotilla.statemachine.directory;
+
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The engine's view of a database that holds the states of many replicas. Its files are in
+ * {@link ReplicaDirectory#ofSharedStore}. Thread safe; no method blocks.
+ */
+public interface SharedStore {
+    /** An absolute, normalized path. */
+    Path root();
+
+    StateHome homeOf(long groupId, long replicaId);
+
+    /** The damage that the store has found, with the remedy; null if there is none. The mark is never cleared. */
+    @Nullable
+    String damage();
+
+    /** The other lines for the host's health, each with its remedy. */
+    List<String> problems();
+}

@@ -1,0 +1,45 @@
+package io.flotilla.statemachine.managed;
+
+import io.flotilla.statemachine.DirectoryStateMachine;
+import io.flotilla.statemachine.ReserveUse;
+import io.flotilla.statemachine.StopSignal;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/** What the engine needs from a state machine whose storage the library manages, in a directory or a shared store. */
+public interface ManagedStorage {
+    /** Names the incarnation of the group. Call it before the state machine opens. */
+    default void setGroupUid(long groupUid) {}
+
+    /** See {@link DirectoryStateMachine#verify}. Call it after the opening, before another thread has the machine. */
+    default void verify(StopSignal stop) throws Exception {}
+
+    /** See {@link DirectoryStateMachine#warnings}. Threading as for {@link #verify}. */
+    default List<String> warnings() {
+        return List.of();
+    }
+
+    /** See {@link DirectoryStateMachine#problems}. Thread safe. */
+    default List<String> problems() {
+        return List.of();
+    }
+
+    /** See {@link DirectoryStateMachine#unflushedBytes}. Thread safe. */
+    default long unflushedBytes() {
+        return 0;
+    }
+
+    /** See {@link DirectoryStateMachine#onStopping}. Thread safe. */
+    void onStopping();
+
+    /** See {@link DirectoryStateMachine#reserveUse}. Thread safe, and never throws. */
+    ReserveUse reserveUse(ByteBuffer command);
+
+    /**
+     * For a simulated crash: closes the state machine without waiting for its calls, so that it frees what the end of a
+     * process would free, such as file locks. Those calls must never continue.
+     */
+    void abandon() throws Exception;
+
+    boolean isClosed();
+}
