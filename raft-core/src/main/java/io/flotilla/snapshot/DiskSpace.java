@@ -103,8 +103,8 @@ public final class DiskSpace {
         if (home instanceof ReplicaDirectory) {
             return claim(name, state, length, receiver.voter());
         }
-        if (receiver.onDisk() && !receiver.voter()) {
-            claim(name, state, length, false); // the restore makes a second copy before the file is deleted
+        if (receiver.onDisk() && (home != null || !receiver.voter())) {
+            claim(name, state, length, receiver.voter()); // the restore makes a second copy before the file is deleted
         }
         return claim(name, snapshotDirectory, length, receiver.voter());
     }

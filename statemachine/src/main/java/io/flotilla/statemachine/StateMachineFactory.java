@@ -1,6 +1,5 @@
 package io.flotilla.statemachine;
 
-import io.flotilla.statemachine.directory.SharedStore;
 import io.flotilla.statemachine.managed.ManagedConcurrent;
 import io.flotilla.statemachine.managed.ManagedDirectory;
 import io.flotilla.statemachine.managed.ManagedInMemory;
@@ -24,16 +23,13 @@ public final class StateMachineFactory {
     private final StateMachineKind kind;
     private final Maker<ManagedStateMachine> maker;
     private final @Nullable Path root;
-    private final @Nullable SharedStore store;
 
     private StateMachineFactory(StateMachineKind kind, Maker<ManagedStateMachine> maker) {
-        this(kind, maker, null, null);
+        this(kind, maker, null);
     }
 
-    private StateMachineFactory(
-            StateMachineKind kind, Maker<ManagedStateMachine> maker, @Nullable Path root, @Nullable SharedStore store) {
+    private StateMachineFactory(StateMachineKind kind, Maker<ManagedStateMachine> maker, @Nullable Path root) {
         this.root = root;
-        this.store = store;
         this.kind = kind;
         this.maker = maker;
     }
@@ -71,28 +67,7 @@ public final class StateMachineFactory {
                 StateMachineKind.ON_DISK,
                 (group, replica) -> new ManagedDirectory(
                         absolute, group, replica, () -> requireMachine(maker.make(group, replica))),
-                absolute,
-                null);
-    }
-
-    /**
-     * For the library's own stores, which call it for the application: a factory whose replicas share one database.
-     * The parameters' types are internal, and may change.
-     *
-     * @param maker makes state machines that also implement {@code ManagedStorage}
-     * @since 0.11
-     */
-    public static StateMachineFactory inSharedStore(SharedStore store, Maker<? extends OnDiskStateMachine<?>> maker) {
-        return new StateMachineFactory(StateMachineKind.ON_DISK, onDisk(maker).maker, null, store);
-    }
-
-    /**
-     * For the engine: the store of a factory from {@link #inSharedStore}; otherwise null.
-     *
-     * @since 0.11
-     */
-    public @Nullable SharedStore sharedStore() {
-        return store;
+                absolute);
     }
 
     /** The absolute root of the replicas' directories; null unless this factory is from {@link #inDirectory}. */

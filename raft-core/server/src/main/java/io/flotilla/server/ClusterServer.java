@@ -14,6 +14,7 @@ import io.flotilla.server.ServerRecord.Origin;
 import io.flotilla.statemachine.Meters;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
+import io.flotilla.statemachine.directory.SharedStores;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -90,7 +91,7 @@ public final class ClusterServer implements AutoCloseable {
     public static Builder builder(ServerSettings settings, StateMachineFactory factory) {
         if (factory.kind() == StateMachineKind.ON_DISK
                 && factory.directoryRoot() == null
-                && factory.sharedStore() == null) {
+                && SharedStores.of(factory) == null) {
             throw new FlotillaException.InvalidRequest("an OnDiskStateMachine keeps files that must be deleted when its"
                     + " replica moves; pass a ReplicaResolver that implements deleteState in place of the factory");
         }

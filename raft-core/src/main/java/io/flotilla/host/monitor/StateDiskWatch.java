@@ -95,6 +95,7 @@ public final class StateDiskWatch implements EngineAgent {
             announceDamage();
             if (nowNs - scanDueNs >= 0) {
                 unowned.scan(nowNs);
+                directories.retryDeletions();
                 scanDueNs = nowNs + SCAN_PERIOD_NS;
             }
             dueNs = engine.clock().nanoTime() + (reported == null ? PERIOD_NS : NEAR_PERIOD_NS);

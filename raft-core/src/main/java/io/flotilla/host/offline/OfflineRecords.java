@@ -4,7 +4,10 @@ import io.flotilla.codec.StoredRecord;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.identity.SeenStores;
+import io.flotilla.model.ReplicaKey;
 import io.flotilla.spi.WriteBatch;
+import io.flotilla.statemachine.directory.ReplicaDirectory;
+import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -31,10 +34,22 @@ public record OfflineRecords(StoredHost host) {
 
     public Optional<String> failure(long groupId) {
         return firstMark(
-                groupId,
-                RecordKeys.quarantineKey(groupId),
-                RecordKeys.unopenedKey(groupId),
-                RecordKeys.damageKey(groupId));
+                        groupId,
+                        RecordKeys.quarantineKey(groupId),
+                        RecordKeys.unopenedKey(groupId),
+                        RecordKeys.damageKey(groupId))
+                .or(() -> storeDamage(groupId));
+    }
+
+    private Optional<String> storeDamage(long groupId) {
+        ReplicaDirectory directory = host.directoryOf(
+                new ReplicaKey(groupId, host.groupRecord(groupId).replicaId()));
+        try {
+            return Optional.ofNullable(directory == null ? null : directory.damageMark())
+                    .map(finding -> "its store is damaged: " + finding);
+        } catch (IOException e) {
+            return Optional.of("its store cannot be read: " + e);
+        }
     }
 
     public boolean canRun(long groupId) {

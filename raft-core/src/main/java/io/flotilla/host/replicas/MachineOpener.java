@@ -97,7 +97,7 @@ public final class MachineOpener {
             ReplicaDirectory directory = home instanceof ReplicaDirectory own ? own : null;
             ManagedStateMachine made = factory.make(key.groupId(), key.replicaId());
             machine = source.wrap(made);
-            ManagedStorage storage = made.storage();
+            ManagedStorage storage = ManagedStorage.of(made);
             if (storage != null) {
                 storage.setGroupUid(group.groupUid());
             }

@@ -12,6 +12,7 @@ import io.flotilla.spi.WriteBatch.RecordWrite;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.directory.ReplicaDirectory;
 import io.flotilla.statemachine.directory.SharedStore;
+import io.flotilla.statemachine.directory.SharedStores;
 import io.flotilla.statemachine.directory.StateHome;
 import java.io.IOException;
 import java.net.URI;
@@ -26,6 +27,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,6 +65,7 @@ public final class StateDirectories {
     private final DirectoryOwner owner;
     private final Set<Path> roots = new CopyOnWriteArraySet<>();
     private final Map<Path, SharedStore> sharedStores = new ConcurrentHashMap<>();
+    private final AtomicBoolean deletionsWait = new AtomicBoolean();
     private volatile Runnable rootListener = () -> {};
     private final ReplicaCatalog catalog;
     private final Map<ReplicaKey, Location> locations = new ConcurrentHashMap<>();
@@ -117,7 +120,7 @@ public final class StateDirectories {
 
     /** Where that factory keeps a replica's state; null unless the library manages the storage. */
     static @Nullable StateHome homeOf(ReplicaKey key, StateMachineFactory factory) {
-        SharedStore store = factory.sharedStore();
+        SharedStore store = SharedStores.of(factory);
         Path root = factory.directoryRoot();
         if (store != null) {
             return store.homeOf(key.groupId(), key.replicaId());
@@ -125,14 +128,28 @@ public final class StateDirectories {
         return root == null ? null : new ReplicaDirectory(root, key.groupId(), key.replicaId());
     }
 
-    /** Starts the deletions that have waited for this store, on one thread, because their number has no limit. */
     private void addStore(SharedStore store) {
         if (sharedStores.get(store.root()) != store && sharedStores.put(store.root(), store) != store) {
-            var unused = engine.runCleanup(() -> locations.forEach((key, location) -> {
-                if (location.record.shared()) {
-                    tryDelete(key, location);
-                }
-            }));
+            deletionsWait.set(true);
+            retryDeletions();
+        }
+    }
+
+    /**
+     * Repeats the deletions that have waited for a shared store, or have failed in one, as they do on a full disk. They
+     * run on one thread, because their number has no limit. Does not block.
+     */
+    public void retryDeletions() {
+        if (deletionsWait.getAndSet(false) && !engine.runCleanup(this::deleteFromStores)) {
+            deletionsWait.set(true);
+        }
+    }
+
+    private void deleteFromStores() {
+        for (Map.Entry<ReplicaKey, Location> each : locations.entrySet()) {
+            if (each.getValue().record.shared() && !tryDelete(each.getKey(), each.getValue()) && deletionsWait.get()) {
+                return; // the others would fail too
+            }
         }
     }
 
@@ -227,7 +244,7 @@ public final class StateDirectories {
             return null;
         }
         Path root = Objects.requireNonNull(directory.path().getParent());
-        SharedStore store = factory.sharedStore();
+        SharedStore store = SharedStores.of(factory);
         if (store != null) {
             addStore(store);
         }
@@ -367,7 +384,13 @@ public final class StateDirectories {
                     owner.deleteIfOwned(directory);
                 }
             } catch (IOException | RuntimeException e) {
-                LOG.error("{} cannot delete its directory, and tries again when the host is next opened", key, e);
+                if (location.record.shared()) {
+                    deletionsWait.set(true);
+                    engine.groupLog()
+                            .warn(LOG, key.groupId(), key + " cannot delete its rows yet, and tries again: " + e);
+                } else {
+                    LOG.error("{} cannot delete its directory, and tries again when the host is next opened", key, e);
+                }
                 return false;
             }
             var unused =

@@ -60,7 +60,7 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
 
     @Override
     public ManagedStateMachine wrap(ManagedStateMachine machine) {
-        ManagedStorage storage = machine.storage();
+        ManagedStorage storage = ManagedStorage.of(machine);
         if (storage != null) {
             directories.removeIf(ManagedStorage::isClosed);
             directories.add(storage);

@@ -43,6 +43,11 @@ record Disk(long freeBytes, long reserveBytes) {
         return freeBytes < DiskUsage.floorOf(reserveBytes);
     }
 
+    /** Whether RocksDB can flush, and compact a little. The engine restarts replicas by the same rule. */
+    boolean hasRoomToResume() {
+        return freeBytes >= reserveBytes / 4;
+    }
+
     /** Whether commands are refused for lack of space, or soon will be. */
     boolean isLow() {
         return freeBytes < reserveBytes + reserveBytes / 2;

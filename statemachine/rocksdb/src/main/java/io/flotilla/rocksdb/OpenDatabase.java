@@ -413,6 +413,11 @@ abstract class OpenDatabase implements AutoCloseable, Reclaimer.Owner {
         return null;
     }
 
+    /** Whether a caller has got the error of a failed write, which the close then need not repeat. */
+    boolean hasReportedFailure() {
+        return false;
+    }
+
     /** The first step of {@link #close}. It must end RocksDB's background work. */
     abstract void finishWrites();
 
@@ -433,7 +438,7 @@ abstract class OpenDatabase implements AutoCloseable, Reclaimer.Owner {
             releaseViews();
             db.closeE();
         } catch (RocksDBException e) {
-            if (earlier == null) { // otherwise RocksDB only says that it has seen an error
+            if (earlier == null && !hasReportedFailure()) { // otherwise RocksDB only says that it has seen an error
                 throw Failures.of(directory, e);
             }
         } finally {

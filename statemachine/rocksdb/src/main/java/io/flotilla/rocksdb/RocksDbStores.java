@@ -2,9 +2,7 @@ package io.flotilla.rocksdb;
 
 import io.flotilla.statemachine.Meters;
 import io.flotilla.statemachine.StateMachineFactory;
-import io.flotilla.statemachine.directory.ReplicaDirectory;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.Objects;
@@ -57,7 +55,7 @@ public final class RocksDbStores implements AutoCloseable {
     private static final long INFO_LOG_BYTES = 1 << 20;
 
     private final Path root;
-    private final boolean isSharedRoot;
+
     private final long memoryBytes;
     private final Consumer<Options> adjust;
     private final Cache cache;
@@ -123,8 +121,7 @@ public final class RocksDbStores implements AutoCloseable {
         }
         this.root = Objects.requireNonNull(root, "root");
         this.adjust = Objects.requireNonNull(adjust, "adjust");
-        this.isSharedRoot =
-                Files.isDirectory(ReplicaDirectory.ofSharedStore(root).path()) && !StoredReplicas.existIn(root);
+
         this.memoryBytes = memoryBytes;
         this.rowBudget = rowBudget;
         NativeLibrary.load();
@@ -182,16 +179,8 @@ public final class RocksDbStores implements AutoCloseable {
         memtableLimit.databases().forEach(database -> database.garbage.hurry());
     }
 
-    /**
-     * Returns the factory for state machines that {@code maker} makes, each with a database of its own.
-     *
-     * @throws IllegalArgumentException if the root is that of a {@link SharedRocksDb}
-     */
+    /** Returns the factory for state machines that {@code maker} makes, each with a database of its own. */
     public StateMachineFactory factory(StateMachineFactory.Maker<? extends RocksDbStateMachine> maker) {
-        if (isSharedRoot) {
-            throw new IllegalArgumentException(root + " has one database for all groups; open it with SharedRocksDb,"
-                    + " or give RocksDbStores another directory");
-        }
         return StateMachineFactory.inDirectory(
                 root,
                 (group, replica) -> OptionalInterfaces.adapt(

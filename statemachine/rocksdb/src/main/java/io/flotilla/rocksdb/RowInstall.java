@@ -1,6 +1,7 @@
 package io.flotilla.rocksdb;
 
 import io.flotilla.statemachine.StopSignal;
+import java.io.IOException;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 
@@ -31,18 +32,31 @@ final class RowInstall implements AutoCloseable {
         this.keys = KeySpace.ofCopy(copy);
     }
 
-    void add(byte[] key, byte[] value) throws RocksDBException {
-        batch.put(keys.stored(key), value);
-        bytes += (long) ROW_OVERHEAD_BYTES + key.length + value.length;
-        if (bytes >= BYTES_PER_WRITE) {
-            if (!hasWritten) {
-                Catalog.addDead(batch, copy);
+    void add(byte[] key, byte[] value) throws IOException {
+        try {
+            batch.put(keys.stored(key), value);
+            bytes += (long) ROW_OVERHEAD_BYTES + key.length + value.length;
+            if (bytes >= BYTES_PER_WRITE) {
+                writePart();
             }
-            database.write(batch, stop);
-            hasWritten = true;
-            batch.clear();
-            bytes = 0;
+        } catch (RocksDBException e) {
+            throw database.onFailure(e);
         }
+    }
+
+    /** Stops before the disk is full, because deleting a part of a copy needs space too. */
+    private void writePart() throws IOException, RocksDBException {
+        if (!database.disk().hasRoomToResume()) {
+            throw new IOException(
+                    "not enough disk space for a second copy of the state; free space in " + database.directory);
+        }
+        if (!hasWritten) {
+            Catalog.addDead(batch, copy);
+        }
+        database.write(batch, stop);
+        hasWritten = true;
+        batch.clear();
+        bytes = 0;
     }
 
     /** Replaces the old copy. The caller then syncs, and has the old copy deleted. */

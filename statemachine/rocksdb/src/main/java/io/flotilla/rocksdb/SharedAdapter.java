@@ -1,6 +1,7 @@
 package io.flotilla.rocksdb;
 
 import io.flotilla.StateHash;
+import io.flotilla.model.ReplicaKey;
 import io.flotilla.statemachine.OnDiskStateMachine;
 import io.flotilla.statemachine.ReserveUse;
 import io.flotilla.statemachine.StopSignal;
@@ -34,6 +35,7 @@ class SharedAdapter extends Adapter implements OnDiskStateMachine<SharedAdapter.
     private long groupUid;
     private volatile @Nullable SharedRows rows;
     private volatile boolean stopping;
+    private volatile boolean claims;
 
     /** The first sync that covers the applied state. */
     private long coveringSync;
@@ -60,6 +62,10 @@ class SharedAdapter extends Adapter implements OnDiskStateMachine<SharedAdapter.
 
     @Override
     public final long open(StopSignal stop) {
+        if (!claims) {
+            database.claim(new ReplicaKey(place.groupId, place.replicaId));
+            claims = true;
+        }
         Catalog.Entry entry = database.entry(catalogKey());
         use(entry == null ? new Catalog.Entry(database.newCopy(), new LastApplied(0, 0)) : entry);
         return progress().index();
@@ -204,6 +210,9 @@ class SharedAdapter extends Adapter implements OnDiskStateMachine<SharedAdapter.
     public final void close() {
         if (closed.compareAndSet(false, true)) {
             OpenDatabase.dropHashes(hashViews);
+            if (claims) {
+                database.unclaim(new ReplicaKey(place.groupId, place.replicaId));
+            }
             database.release();
         }
     }

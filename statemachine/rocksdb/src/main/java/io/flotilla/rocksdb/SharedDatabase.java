@@ -1,5 +1,6 @@
 package io.flotilla.rocksdb;
 
+import io.flotilla.model.ReplicaKey;
 import io.flotilla.statemachine.DamagedStateException;
 import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.StorageFullException;
@@ -45,16 +46,33 @@ final class SharedDatabase extends OpenDatabase {
 
     private static final long STALL_PAUSE_NS = 2_000_000;
 
+    private static final long OPEN_STALL_NS = 5_000_000_000L;
+
     final DeadCopies dead = new DeadCopies(this);
+    final WriteProbe probe = new WriteProbe(this);
+
+    private record Writes(WriteOptions atOnce, WriteOptions delayed) {
+        Writes(boolean sync) {
+            this(new WriteOptions().setSync(sync).setNoSlowdown(true), new WriteOptions().setSync(sync));
+        }
+
+        void close() {
+            atOnce.close();
+            delayed.close();
+        }
+    }
 
     private final SharedFiles files;
     private final MemtableLimit memory;
     private final MemtableLimit.Share share;
     private final Set<StoredState> snapshots = ConcurrentHashMap.newKeySet();
     private final StoredState latest;
-    // A stalled write returns, so that a replica can stop meanwhile.
-    private final WriteOptions unsynced = new WriteOptions().setNoSlowdown(true);
-    private final WriteOptions synced = new WriteOptions().setNoSlowdown(true).setSync(true);
+    private final Writes unsynced = new Writes(false);
+    private final Writes synced = new Writes(true);
+    /** The replicas that have an open state machine, or are being deleted. */
+    private final Set<ReplicaKey> claimed = ConcurrentHashMap.newKeySet();
+
+    private volatile boolean hasFailedWrite;
     private final AtomicLong numbers = new AtomicLong();
     /** The store, its open replicas and their running lookups. The last one closes the database. */
     private final AtomicInteger users = new AtomicInteger(1);
@@ -82,7 +100,8 @@ final class SharedDatabase extends OpenDatabase {
             database.setDamaged(files.damage() != null);
             database.numbers.set(
                     ((database.progress().index() >>> NUMBERS_PER_START_BITS) + 1) << NUMBERS_PER_START_BITS);
-            database.sync(database.nextSync(), () -> false);
+            long deadlineNs = System.nanoTime() + OPEN_STALL_NS;
+            database.sync(database.nextSync(), () -> System.nanoTime() - deadlineNs > 0);
             database.list(Catalog.DEAD_COPIES).forEach(row -> database.dead.add(Catalog.copyOfDeadKey(row.key())));
             return database;
         } catch (RuntimeException | Error e) {
@@ -104,6 +123,18 @@ final class SharedDatabase extends OpenDatabase {
         if (users.decrementAndGet() == 0) {
             close();
         }
+    }
+
+    /** Keeps a call that has outlived its host from writing beside a later state machine of that replica. */
+    void claim(ReplicaKey replica) {
+        if (!claimed.add(replica)) {
+            throw new IllegalStateException(replica + " is still open in " + directory
+                    + "; wait until the call that hangs in its state machine has returned, or restart the process");
+        }
+    }
+
+    void unclaim(ReplicaKey replica) {
+        claimed.remove(replica);
     }
 
     long newCopy() {
@@ -162,6 +193,14 @@ final class SharedDatabase extends OpenDatabase {
         return tryWrite(unsynced, batch);
     }
 
+    /**
+     * A stall may never end, so a write does not wait for it in RocksDB. It does wait for a slowdown, because RocksDB
+     * counts each refused write against the slower rate.
+     */
+    private boolean tryWrite(Writes how, WriteBatch batch) {
+        return tryWrite(how.atOnce, batch) || (!isStalled() && tryWrite(how.delayed, batch));
+    }
+
     private boolean tryWrite(WriteOptions how, WriteBatch batch) {
         try {
             db.write(how, batch);
@@ -170,13 +209,16 @@ final class SharedDatabase extends OpenDatabase {
             if (Failures.hasCode(e, Status.Code.Incomplete)) {
                 return false;
             }
+            hasFailedWrite = true;
+            probe.onFailure();
             throw onFailure(e);
         }
     }
 
     private void awaitEndOfStall(StopSignal stop) {
         if (stop.isStopped()) {
-            String text = "the replica is stopping, and RocksDB in " + directory + " stalls writes";
+            String text = "RocksDB in " + directory
+                    + " stalls writes until its compactions catch up; check that its disk has room for them";
             // Nothing is lost, so the cause keeps the engine from storing a quarantine.
             throw new UncheckedIOException(
                     new IOException(text, new StorageFullException(text, new IOException(text))));
@@ -224,6 +266,16 @@ final class SharedDatabase extends OpenDatabase {
 
     /** Deletes a replica from the catalog, durably. Its rows follow in the background. */
     void delete(long groupId, long replicaId, StopSignal stop) {
+        ReplicaKey replica = new ReplicaKey(groupId, replicaId);
+        claim(replica);
+        try {
+            deleteEntries(groupId, replicaId, stop);
+        } finally {
+            unclaim(replica);
+        }
+    }
+
+    private void deleteEntries(long groupId, long replicaId, StopSignal stop) {
         List<Long> copies = new ArrayList<>();
         try (WriteBatch batch = new WriteBatch()) {
             for (ReadView.Entry row : list(Catalog.prefixOf(groupId, replicaId))) {
@@ -252,8 +304,14 @@ final class SharedDatabase extends OpenDatabase {
 
     @Override
     void reclaim() {
+        whileOpen(() -> probe.run(db.getLongProperty("rocksdb.background-errors") > 0));
         whileOpen(dead::sweep);
         super.reclaim();
+    }
+
+    @Override
+    boolean hasReportedFailure() {
+        return hasFailedWrite;
     }
 
     @Override

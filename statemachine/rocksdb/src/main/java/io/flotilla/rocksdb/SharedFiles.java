@@ -1,11 +1,7 @@
 package io.flotilla.rocksdb;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import io.flotilla.statemachine.directory.Directories;
 import io.flotilla.statemachine.directory.ReplicaDirectory;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +10,6 @@ import org.jspecify.annotations.Nullable;
  * {@link ReplicaDirectory}, and a file {@code DAMAGED} once damage was found. Thread safe.
  */
 final class SharedFiles {
-    private static final String DAMAGED = "DAMAGED";
 
     private final ReplicaDirectory directory;
     private final Path state;
@@ -27,8 +22,8 @@ final class SharedFiles {
         this.directory = ReplicaDirectory.ofSharedStore(root);
         this.state = directory.openLive();
         this.owner = directory.owner();
-        Path mark = directory.path().resolve(DAMAGED);
-        this.damage = Files.exists(mark) ? describe(new String(Files.readAllBytes(mark), UTF_8)) : null;
+        String mark = directory.damageMark();
+        this.damage = mark == null ? null : describe(mark);
     }
 
     /** Whether that directory of a database is one of a shared store. */
@@ -73,8 +68,7 @@ final class SharedFiles {
         if (damage == null) {
             damage = describe(finding);
             try {
-                Directories.sync(Files.write(path().resolve(DAMAGED), finding.getBytes(UTF_8)));
-                Directories.sync(path());
+                directory.markDamaged(finding);
             } catch (IOException e) {
                 // after a restart, a read finds the damage again
             }

@@ -44,7 +44,8 @@ final class SharedHomes implements SharedStore {
 
     @Override
     public List<String> problems() {
-        return Stream.concat(database.warnings().stream(), database.reclaimer.problems().stream())
+        return Stream.of(database.warnings(), database.reclaimer.problems(), database.probe.problems())
+                .flatMap(List::stream)
                 .map(problem -> "the store in " + files.path() + ": " + problem)
                 .toList();
     }

@@ -2,7 +2,7 @@ package io.flotilla.rocksdb;
 
 import io.flotilla.statemachine.Meters;
 import io.flotilla.statemachine.StateMachineFactory;
-import io.flotilla.statemachine.directory.ReplicaDirectory;
+import io.flotilla.statemachine.directory.SharedStores;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -33,10 +33,6 @@ public final class SharedRocksDb implements AutoCloseable {
     private final AtomicBoolean closed = new AtomicBoolean();
 
     private SharedRocksDb(Path root, RocksDbStores resources) throws IOException {
-        if (!ReplicaDirectory.ofSharedStore(root).exists() && StoredReplicas.existIn(root)) {
-            throw new IllegalArgumentException(root + " has a database for each group; open it with RocksDbStores,"
-                    + " or give SharedRocksDb another directory");
-        }
         SharedFiles files = new SharedFiles(root);
         this.resources = resources;
         this.database = SharedDatabase.open(resources, files);
@@ -48,8 +44,8 @@ public final class SharedRocksDb implements AutoCloseable {
      *
      * @param root the store's files are in its subdirectory {@code all-groups}
      * @param memoryBytes the native memory for cached blocks, indexes and memtables, at least 8 MiB
-     * @throws IllegalArgumentException if {@code memoryBytes} is too small, or {@link RocksDbStores} uses the root
-     * @throws UncheckedIOException if the store is damaged, is open already, or cannot be written
+     * @throws IllegalArgumentException if {@code memoryBytes} is too small
+     * @throws UncheckedIOException if the store is damaged, is open already, or cannot be written, as on a full disk
      */
     public static SharedRocksDb open(Path root, long memoryBytes) {
         return open(root, memoryBytes, options -> {});
@@ -83,7 +79,7 @@ public final class SharedRocksDb implements AutoCloseable {
     /** Returns the factory for state machines that {@code maker} makes. A store may have several factories. */
     public StateMachineFactory factory(StateMachineFactory.Maker<? extends RocksDbStateMachine> maker) {
         Objects.requireNonNull(maker, "maker");
-        return StateMachineFactory.inSharedStore(homes, (group, replica) -> {
+        return SharedStores.newFactory(homes, (group, replica) -> {
             if (closed.get()) {
                 throw new IllegalStateException("the store in " + homes.root() + " is closed; close it after the host");
             }

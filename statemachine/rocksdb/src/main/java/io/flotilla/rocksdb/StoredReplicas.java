@@ -28,11 +28,6 @@ final class StoredReplicas {
                 .flatMap(name -> Stream.ofNullable(read(root, name, KeySpace.WHOLE.stored(key))));
     }
 
-    /** Whether the root has a replica's directory. */
-    static boolean existIn(Path root) {
-        return namesIn(root).stream().anyMatch(NAME.asMatchPredicate());
-    }
-
     private static List<String> namesIn(Path root) {
         try (Stream<Path> entries = Files.list(root)) {
             return entries.map(entry -> String.valueOf(entry.getFileName()))

@@ -149,19 +149,12 @@ class SharedHostTest {
     }
 
     @Test
-    void rootOfTheOtherKindOfStoreIsRefused() {
+    void bothKindsOfStoreComputeTheSameHash() {
         useSeparateDatabases("h2");
         foundWithRow(1, 2);
 
-        assertThatThrownBy(() -> SharedRocksDb.open(root.resolve("separate"), Replicas.MEMORY_BYTES))
-                .hasMessageContaining("open it with RocksDbStores");
-        try (RocksDbStores wrong = new RocksDbStores(root.resolve("h1"), Replicas.MEMORY_BYTES)) {
-            assertThatThrownBy(() -> wrong.factory((group, replica) -> new Notes()))
-                    .hasMessageContaining("open it with SharedRocksDb");
-        }
         assertThat(hosts.await(hosts.host("h1").groups().checkConsistency(1, TIMEOUT))
                         .isConsistent())
-                .as("both stores compute the same hash")
                 .isTrue();
     }
 

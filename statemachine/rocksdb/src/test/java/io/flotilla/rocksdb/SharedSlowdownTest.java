@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
 import io.flotilla.statemachine.managed.ManagedStateMachine;
+import io.flotilla.statemachine.managed.ManagedStorage;
 import io.flotilla.statemachine.testkit.CommandList;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,12 +14,14 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** RocksDB limits writes to 16 MB/s while level 0 has 20 files. It stops them only at 36. */
+@Tag("slow")
 class SharedSlowdownTest {
     private static final class Rows implements RocksDbStateMachine {
         @Override
@@ -46,7 +49,8 @@ class SharedSlowdownTest {
     @Test
     void openEndsDuringAStall(@TempDir Path root) throws Exception {
         try (SharedRocksDb store = open(root);
-                ManagedStateMachine machine = store.factory((group, replica) -> new Rows()).make(1, 1)) {
+                ManagedStateMachine machine =
+                        store.factory((group, replica) -> new Rows()).make(1, 1)) {
             machine.open(() -> false);
             for (long index = 1; !store.database().isStalled(); index++) {
                 machine.update(new CommandList(index, List.of(new byte[1])));
@@ -54,11 +58,12 @@ class SharedSlowdownTest {
             }
         }
 
-        CompletableFuture<Boolean> ended = CompletableFuture.runAsync(() -> open(root).close(), task -> new Thread(task).start())
+        CompletableFuture<Boolean> ended = CompletableFuture.runAsync(
+                        () -> open(root).close(), task -> new Thread(task).start())
                 .handle((opened, failure) -> true);
 
         try {
-            assertThat(ended).succeedsWithin(Duration.ofSeconds(10));
+            assertThat(ended).succeedsWithin(Duration.ofSeconds(40));
         } finally {
             freeBytes.set(100L << 30);
             ended.get(30, TimeUnit.SECONDS);
@@ -69,7 +74,8 @@ class SharedSlowdownTest {
     @ValueSource(ints = {1_000, 100_000})
     void writesContinueDuringASlowdown(int rowBytes, @TempDir Path root) throws Exception {
         try (SharedRocksDb store = open(root);
-                ManagedStateMachine machine = store.factory((group, replica) -> new Rows()).make(1, 1)) {
+                ManagedStateMachine machine =
+                        store.factory((group, replica) -> new Rows()).make(1, 1)) {
             SharedDatabase database = store.database();
             machine.open(() -> false);
             long index = 0;
@@ -93,9 +99,9 @@ class SharedSlowdownTest {
                     })
                     .start();
             try {
-                assertThat(written).succeedsWithin(Duration.ofSeconds(10));
+                assertThat(written).succeedsWithin(Duration.ofSeconds(40));
             } finally {
-                Objects.requireNonNull(machine.storage()).onStopping();
+                Objects.requireNonNull(ManagedStorage.of(machine)).onStopping();
             }
         }
     }

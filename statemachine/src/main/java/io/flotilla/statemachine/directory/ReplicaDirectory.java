@@ -35,6 +35,7 @@ public final class ReplicaDirectory implements StateHome {
     private static final String SHARED_STORE = "all-groups";
     private static final String POINTER = "CURRENT";
     private static final String OWNER = "OWNER";
+    private static final String DAMAGED = "DAMAGED";
     private static final String NEW = ".new";
     private static final String FIRST_GENERATION = "initial";
     private static final Pattern NAME = Pattern.compile("[a-z0-9][a-z0-9-]{0,200}");
@@ -103,6 +104,17 @@ public final class ReplicaDirectory implements StateHome {
     public void setOwner(String owner) throws IOException {
         Directories.createDurably(path);
         replaceLine(OWNER, owner);
+        Directories.sync(path);
+    }
+
+    /** What a shared store has found to be damaged; null if it has no such mark. */
+    public @Nullable String damageMark() throws IOException {
+        return readLine(DAMAGED);
+    }
+
+    /** Durable when it returns. */
+    public void markDamaged(String finding) throws IOException {
+        replaceLine(DAMAGED, finding.substring(0, Math.min(finding.length(), MAX_LINE_BYTES - 1)));
         Directories.sync(path);
     }
 

@@ -67,11 +67,6 @@ public final class ManagedDirectory implements ManagedStateMachine, ManagedStora
     }
 
     @Override
-    public ManagedStorage storage() {
-        return this;
-    }
-
-    @Override
     public void verify(StopSignal stop) throws Exception {
         instance.adapter.verify(stop);
     }

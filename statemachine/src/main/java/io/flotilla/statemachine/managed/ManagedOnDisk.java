@@ -39,8 +39,8 @@ public final class ManagedOnDisk<C> extends ManagedBatching<C> {
         return StateMachineKind.ON_DISK;
     }
 
-    @Override
-    public @Nullable ManagedStorage storage() {
+    @Nullable
+    ManagedStorage storage() {
         return machine instanceof ManagedStorage storage ? storage : null;
     }
 

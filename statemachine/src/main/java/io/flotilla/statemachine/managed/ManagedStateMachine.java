@@ -61,11 +61,6 @@ public interface ManagedStateMachine extends AutoCloseable {
         return null;
     }
 
-    /** Null unless the library manages the state machine's storage. */
-    default @Nullable ManagedStorage storage() {
-        return null;
-    }
-
     /** See {@link Preparing}. Thread safe. */
     default boolean preparesCommands() {
         return false;

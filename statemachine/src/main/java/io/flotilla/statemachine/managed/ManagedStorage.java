@@ -5,9 +5,18 @@ import io.flotilla.statemachine.ReserveUse;
 import io.flotilla.statemachine.StopSignal;
 import java.nio.ByteBuffer;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** What the engine needs from a state machine whose storage the library manages, in a directory or a shared store. */
 public interface ManagedStorage {
+    /** Null unless the library manages that state machine's storage. */
+    static @Nullable ManagedStorage of(ManagedStateMachine machine) {
+        if (machine instanceof ManagedOnDisk<?> onDisk) {
+            return onDisk.storage();
+        }
+        return machine instanceof ManagedStorage storage ? storage : null;
+    }
+
     /** Names the incarnation of the group. Call it before the state machine opens. */
     default void setGroupUid(long groupUid) {}
 

@@ -7,6 +7,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
+import io.flotilla.example.infrastructure.Ports;
 import io.flotilla.logdb.LmdbLogDb;
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.rocksdb.RocksDbStateMachine;
@@ -16,6 +17,8 @@ import io.flotilla.statemachine.Result;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.transport.NettyTransport;
 import io.flotilla.transport.NettyTransportConfig;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,14 +44,18 @@ final class RealHosts implements AutoCloseable {
         private static final byte[] COUNT = {};
 
         static byte[] put(int row, int bytes) {
-            return ByteBuffer.allocate(2 * Integer.BYTES).putInt(row).putInt(bytes).array();
+            return ByteBuffer.allocate(2 * Integer.BYTES)
+                    .putInt(row)
+                    .putInt(bytes)
+                    .array();
         }
 
         @Override
         public Result update(Command command, WriteView store) {
             ByteBuffer words = ByteBuffer.wrap(command.copyBytes());
             long count = count(store) + 1;
-            byte[] key = ByteBuffer.allocate(Integer.BYTES).putInt(words.getInt()).array();
+            byte[] key =
+                    ByteBuffer.allocate(Integer.BYTES).putInt(words.getInt()).array();
             byte[] noise = new byte[words.getInt()];
             new SplittableRandom(command.index()).nextBytes(noise);
             store.put(key, noise);
@@ -67,9 +74,20 @@ final class RealHosts implements AutoCloseable {
         }
     }
 
-    RealHosts(Path root, int firstPort) {
+    RealHosts(Path root) {
         this.root = root;
-        IDS.forEach(id -> addresses.put(id, "127.0.0.1:" + (firstPort + addresses.size())));
+        addresses.putAll(addressesOf(IDS));
+    }
+
+    static Map<String, String> addressesOf(List<String> ids) {
+        Map<String, String> addresses = new TreeMap<>();
+        try {
+            Ports.nonEphemeral(ids.size())
+                    .forEach(port -> addresses.put(ids.get(addresses.size()), "127.0.0.1:" + port));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return addresses;
     }
 
     NodeHostConfig config(String id) {
@@ -99,12 +117,14 @@ final class RealHosts implements AutoCloseable {
         Map<Long, String> members = new TreeMap<>();
         List.of(ids).forEach(id -> members.put(members.size() + 1L, id));
         members.forEach((replica, id) -> host(id).startReplica(
-                GroupConfig.founding(group, replica, members),
-                Objects.requireNonNull(factories.get(id))));
+                        GroupConfig.founding(group, replica, members), Objects.requireNonNull(factories.get(id))));
     }
 
     long write(String id, long group, int row, int bytes) {
-        return host(id).sessions().propose(group, Rows.put(row, bytes), TIMEOUT).join().value();
+        return host(id).sessions()
+                .propose(group, Rows.put(row, bytes), TIMEOUT)
+                .join()
+                .value();
     }
 
     void awaitCompaction(String id, long group) {
@@ -112,7 +132,8 @@ final class RealHosts implements AutoCloseable {
         await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(5)).until(() -> {
             byte[] padded = new byte[100_000]; // fills the log budget
             new SplittableRandom(index).nextBytes(padded);
-            host(id).propose(group, ByteBuffer.wrap(padded).put(Rows.put(-1, 0)).array(), TIMEOUT).join();
+            host(id).propose(group, ByteBuffer.wrap(padded).put(Rows.put(-1, 0)).array(), TIMEOUT)
+                    .join();
             return host(id).info(group).firstIndex() > index;
         });
     }

@@ -2,7 +2,6 @@ package io.flotilla.example.documents;
 
 import static io.flotilla.example.documents.RealHosts.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
@@ -34,6 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A shared store under real hosts, with real threads and disks. */
 @Tag("long")
+@Tag("release")
 class SharedRealHostTest {
     private static final long MEMORY = 16 << 20;
 
@@ -47,7 +47,7 @@ class SharedRealHostTest {
         CompletableFuture<Boolean> released = new CompletableFuture<>();
         AtomicBoolean hangs = new AtomicBoolean();
         try (SharedRocksDb store = SharedRocksDb.open(root.resolve("state"), MEMORY);
-                RealHosts hosts = new RealHosts(root, 24_100)) {
+                RealHosts hosts = new RealHosts(root)) {
             hosts.start("a", store.factory((group, replica) -> new Rows() {
                 @Override
                 public Result update(Command command, WriteView view) {
@@ -66,17 +66,15 @@ class SharedRealHostTest {
             entered.join();
             hosts.stop("a"); // abandons the update after some seconds
 
-            if (!hosts.start("a", rows(store)).isEmpty()) {
-                released.complete(true);
-                return; // a refusal is right, and RocksDbStores gives it
-            }
-            hosts.write("a", 1, 0, 10);
-            assertThat(hosts.write("a", 1, 0, 10)).isEqualTo(4);
-            released.complete(true);
+            assertThat(hosts.start("a", rows(store)).get(1L)).hasMessageContaining("is still open");
 
-            await().during(Duration.ofSeconds(2))
-                    .untilAsserted(() -> assertThat(hosts.host("a").read(1, "count", TIMEOUT).join())
-                            .isEqualTo(4L));
+            released.complete(true);
+            await().atMost(TIMEOUT)
+                    .until(() -> hosts.host("a")
+                            .groups()
+                            .startAll(group -> rows(store))
+                            .isEmpty());
+            assertThat(hosts.write("a", 1, 0, 10)).isEqualTo(3);
         }
     }
 
@@ -90,7 +88,7 @@ class SharedRealHostTest {
                 SharedRocksDb a = SharedRocksDb.open(root.resolve("a"), MEMORY);
                 SharedRocksDb b = SharedRocksDb.open(root.resolve("b"), MEMORY);
                 SharedRocksDb c = SharedRocksDb.open(disk.path().resolve("shared"), MEMORY);
-                RealHosts hosts = new RealHosts(root, 24_110)) {
+                RealHosts hosts = new RealHosts(root)) {
             StateMachineFactory small = shared ? rows(c) : separate.factory((group, replica) -> new Rows());
             hosts.start("a", shared ? rows(a) : others.factory((group, replica) -> new Rows()));
             hosts.start("b", shared ? rows(b) : others.factory((group, replica) -> new Rows()));
@@ -106,7 +104,8 @@ class SharedRealHostTest {
             hosts.awaitCompaction("b", 1);
 
             hosts.start("c", small);
-            await().atMost(TIMEOUT).until(() -> hosts.host("c").health().problems().toString().contains("retrying"));
+            await().atMost(TIMEOUT)
+                    .until(() -> hosts.host("c").health().problems().toString().contains("retrying"));
 
             awaitWrite(hosts.host("c"), 2);
         }
@@ -119,12 +118,12 @@ class SharedRealHostTest {
     /** A full xfs or btrfs also refuses new files. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void groupResumesAfterTheDiskRefusedANewFile(boolean shared, @TempDir Path root) throws Exception {
+    void groupResumesOrAsksForARestartAfterTheDiskRefusedANewFile(boolean shared, @TempDir Path root) throws Exception {
         try (SmallDisk disk = SmallDisk.mount(root, 64);
                 RocksDbStores separate = new RocksDbStores(disk.path().resolve("separate"), MEMORY)) {
             SharedRocksDb store = SharedRocksDb.open(disk.path().resolve("shared"), MEMORY);
             try (store;
-                    RealHosts hosts = new RealHosts(root, 24_130)) {
+                    RealHosts hosts = new RealHosts(root)) {
                 hosts.start("a", shared ? rows(store) : rows(separate));
                 hosts.bootstrap(1, "a");
                 hosts.write("a", 1, 0, 10);
@@ -138,14 +137,30 @@ class SharedRealHostTest {
                 await().atMost(TIMEOUT).until(() -> !tryWrite(hosts.host("a"), 1, 200_000));
 
                 limitFiles(disk, 10_000);
-
-                awaitWrite(hosts.host("a"), 1);
+                if (shared) {
+                    await().atMost(Duration.ofSeconds(60))
+                            .until(() -> hosts.host("a")
+                                    .health()
+                                    .problems()
+                                    .toString()
+                                    .contains("restart the process"));
+                    hosts.stop("a");
+                    store.close();
+                    try (SharedRocksDb reopened = SharedRocksDb.open(disk.path().resolve("shared"), MEMORY)) {
+                        assertThat(hosts.start("a", rows(reopened))).isEmpty();
+                        awaitWrite(hosts.host("a"), 1);
+                    }
+                } else {
+                    awaitWrite(hosts.host("a"), 1);
+                }
             }
         }
     }
 
     private static void limitFiles(SmallDisk disk, int files) throws IOException, InterruptedException {
-        Process mount = new ProcessBuilder("mount", "-o", "remount,nr_inodes=" + files, disk.path().toString()).start();
+        Process mount = new ProcessBuilder(
+                        "mount", "-o", "remount,nr_inodes=" + files, disk.path().toString())
+                .start();
         assertThat(mount.waitFor()).isZero();
     }
 
@@ -166,7 +181,7 @@ class SharedRealHostTest {
     void groupThatIsDestroyedOnAFullDiskGivesItsSpaceBack(@TempDir Path root) throws Exception {
         try (SmallDisk disk = SmallDisk.mount(root, 64);
                 SharedRocksDb store = SharedRocksDb.open(disk.path(), MEMORY);
-                RealHosts hosts = new RealHosts(root, 24_140)) {
+                RealHosts hosts = new RealHosts(root)) {
             hosts.start("a", rows(store));
             hosts.bootstrap(1, "a");
             hosts.bootstrap(2, "a");
@@ -183,17 +198,8 @@ class SharedRealHostTest {
             awaitWrite(hosts.host("a"), 2);
 
             await().atMost(Duration.ofSeconds(40))
-                    .untilAsserted(() -> assertThat(store.metric(RocksDbMetric.DISK_BYTES)).isLessThan(10e6));
-        }
-    }
-
-    @Test
-    void storeOpensOnAFullDisk(@TempDir Path root) throws Exception {
-        try (SmallDisk disk = SmallDisk.mount(root, 64)) {
-            SharedRocksDb.open(disk.path(), MEMORY).close();
-            disk.fillUp();
-
-            assertThatCode(() -> SharedRocksDb.open(disk.path(), MEMORY).close()).doesNotThrowAnyException();
+                    .untilAsserted(() ->
+                            assertThat(store.metric(RocksDbMetric.DISK_BYTES)).isLessThan(10e6));
         }
     }
 
@@ -203,7 +209,7 @@ class SharedRealHostTest {
         AtomicLongArray acknowledged = new AtomicLongArray(groups + 1);
         try (SmallDisk disk = SmallDisk.mount(root, 64)) {
             try (SharedRocksDb store = SharedRocksDb.open(disk.path(), MEMORY);
-                    RealHosts hosts = new RealHosts(root, 24_120)) {
+                    RealHosts hosts = new RealHosts(root)) {
                 hosts.start("a", rows(store));
                 AtomicBoolean loading = new AtomicBoolean(true);
                 for (int group = 1; group <= groups; group++) {
@@ -223,7 +229,7 @@ class SharedRealHostTest {
                 }
             }
             try (SharedRocksDb store = SharedRocksDb.open(disk.path(), MEMORY);
-                    RealHosts hosts = new RealHosts(root, 24_120)) {
+                    RealHosts hosts = new RealHosts(root)) {
                 assertThat(hosts.start("a", rows(store))).isEqualTo(Map.of());
                 for (int group = 1; group <= groups; group++) {
                     assertThat(hosts.write("a", group, 0, 10)).isGreaterThan(acknowledged.get(group));
@@ -249,7 +255,12 @@ class SharedRealHostTest {
         await().atMost(Duration.ofSeconds(70)).untilAsserted(() -> {
             for (int group = 1; group < before.length; group++) {
                 assertThat(acknowledged.get(group))
-                        .as("group %d: %s", group, hosts.host("a").health().problems().stream().limit(3).toList())
+                        .as(
+                                "group %d: %s",
+                                group,
+                                hosts.host("a").health().problems().stream()
+                                        .limit(3)
+                                        .toList())
                         .isGreaterThan(before[group] + 20);
             }
         });

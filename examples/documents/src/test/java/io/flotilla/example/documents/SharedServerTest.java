@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** An operator's work on servers whose groups share a store. */
 @Tag("long")
+@Tag("release")
 class SharedServerTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int GROUPS = 3;
@@ -48,9 +49,9 @@ class SharedServerTest {
         private final Map<String, String> members = new TreeMap<>();
         private final String name;
 
-        Cluster(String name, int port, String... ids) {
+        Cluster(String name, String... ids) {
             this.name = name;
-            List.of(ids).forEach(id -> members.put(id, "127.0.0.1:" + (port + members.size())));
+            members.putAll(RealHosts.addressesOf(List.of(ids)));
         }
 
         ServerSettings settings(String id) {
@@ -76,7 +77,9 @@ class SharedServerTest {
                 closers.put(id, stores::close);
                 factory = stores.factory((group, replica) -> new Rows());
             }
-            servers.put(id, ClusterServer.builder(settings(id), factory).groups(GROUPS).start());
+            servers.put(
+                    id,
+                    ClusterServer.builder(settings(id), factory).groups(GROUPS).start());
         }
 
         void startAll(boolean shared) {
@@ -89,7 +92,12 @@ class SharedServerTest {
         }
 
         long write(String id, long group, int row) {
-            return server(id).host().sessions().propose(group, Rows.put(row, 10_000), TIMEOUT).join().value();
+            return server(id)
+                    .host()
+                    .sessions()
+                    .propose(group, Rows.put(row, 10_000), TIMEOUT)
+                    .join()
+                    .value();
         }
 
         ClusterClient connect() {
@@ -110,7 +118,7 @@ class SharedServerTest {
     }
 
     private Path backup(boolean shared) {
-        try (Cluster old = new Cluster("old", 24_200, "a")) {
+        try (Cluster old = new Cluster("old", "a")) {
             StoppedServer.bootstrap(old.settings("a"));
             old.startAll(shared);
             for (int group = 1; group <= GROUPS; group++) {
@@ -126,7 +134,7 @@ class SharedServerTest {
     @Test
     void backupIsRestored() {
         Path backup = backup(true);
-        try (Cluster next = new Cluster("new", 24_210, "a", "b", "c")) {
+        try (Cluster next = new Cluster("new", "a", "b", "c")) {
             List.of("a", "b", "c").forEach(id -> StoppedServer.restore(next.settings(id), backup, line -> {}));
             next.startAll(true);
             assertThat(next.write("b", 2, 0)).isEqualTo(2);
@@ -136,10 +144,16 @@ class SharedServerTest {
     @Test
     void restoredServerStartsAfterAStartWithTheWrongKindOfStore() {
         Path backup = backup(false);
-        try (Cluster next = new Cluster("new", 24_220, "a")) {
+        try (Cluster next = new Cluster("new", "a")) {
             StoppedServer.restore(next.settings("a"), backup, line -> {});
             next.start("a", true);
-            await().atMost(TIMEOUT).until(() -> next.server("a").host().health().problems().toString().contains("same kind of store"));
+            await().atMost(TIMEOUT)
+                    .until(() -> next.server("a")
+                            .host()
+                            .health()
+                            .problems()
+                            .toString()
+                            .contains("same kind of store"));
             next.stop("a");
 
             next.startAll(false);
@@ -152,12 +166,18 @@ class SharedServerTest {
         for (int row = 0; row < 30; row++) {
             cluster.write(id, 1 + row % GROUPS, row);
         }
-        await().atMost(TIMEOUT).until(() -> cluster.server(id).host().info().groups().stream().filter(g -> g.groupId() > 0 && g.groupId() <= GROUPS).allMatch(g -> g.firstIndex() > 5));
+        await().atMost(TIMEOUT)
+                .until(() -> cluster.server(id).host().info().groups().stream()
+                        .filter(g -> g.groupId() > 0 && g.groupId() <= GROUPS)
+                        .allMatch(g -> g.firstIndex() > 5));
         cluster.stop(id);
         Path state = cluster.settings(id).stateDirectory();
         SharedRocksDb.open(state, 16 << 20).close(); // turns the WAL into a table
         try (Stream<Path> files = Files.walk(state)) {
-            Path table = files.filter(file -> file.toString().endsWith(".sst") && file.toFile().length() > 100_000).findFirst().orElseThrow();
+            Path table = files.filter(file ->
+                            file.toString().endsWith(".sst") && file.toFile().length() > 100_000)
+                    .findFirst()
+                    .orElseThrow();
             try (RandomAccessFile file = new RandomAccessFile(table.toFile(), "rw")) {
                 file.seek(file.length() / 2);
                 file.writeLong(0);
@@ -166,7 +186,12 @@ class SharedServerTest {
         cluster.start(id, true);
         await().atMost(TIMEOUT).until(() -> {
             for (int group = 1; group <= GROUPS; group++) {
-                cluster.server(id).host().groups().checkConsistency(group, Duration.ofSeconds(5)).handle((report, failure) -> true).join();
+                cluster.server(id)
+                        .host()
+                        .groups()
+                        .checkConsistency(group, Duration.ofSeconds(5))
+                        .handle((report, failure) -> true)
+                        .join();
             }
             return cluster.server(id).host().health().problems().toString().contains("is damaged");
         });
@@ -174,7 +199,7 @@ class SharedServerTest {
 
     @Test
     void damagedStoreIsReplacedAsTheManualSays() throws IOException {
-        try (Cluster cluster = new Cluster("x", 24_230, "a", "b", "c");
+        try (Cluster cluster = new Cluster("x", "a", "b", "c");
                 ClusterClient client = cluster.connect()) {
             damage(cluster, "a");
             ClusterAdmin admin = ClusterAdmin.of(client);
@@ -183,7 +208,8 @@ class SharedServerTest {
             cluster.start("a", true);
             await().atMost(TIMEOUT).until(() -> admin.status(TIMEOUT).toString().contains("could not be started"));
 
-            assertThat(admin.rebuild("a", OptionalLong.empty(), TIMEOUT, line -> {})).isEmpty();
+            assertThat(admin.rebuild("a", OptionalLong.empty(), TIMEOUT, line -> {}))
+                    .isEmpty();
 
             await().atMost(TIMEOUT).until(() -> admin.status(TIMEOUT).isHealthy());
             assertThat(cluster.write("a", 1, 0)).isEqualTo(11);
@@ -192,10 +218,12 @@ class SharedServerTest {
 
     @Test
     void recoveryContinuesFromTheSoundSurvivor() throws IOException {
-        try (Cluster cluster = new Cluster("x", 24_240, "a", "b", "c", "d", "e")) {
+        try (Cluster cluster = new Cluster("x", "a", "b", "c", "d", "e")) {
             damage(cluster, "a");
             List.of("c", "d", "e", "b", "a").forEach(cluster::stop);
-            var survivors = Stream.of("a", "b").map(id -> StoppedServer.inspect(cluster.settings(id))).toList();
+            var survivors = Stream.of("a", "b")
+                    .map(id -> StoppedServer.inspect(cluster.settings(id)))
+                    .toList();
 
             var plan = StoppedServer.planRecovery(cluster.settings("b"), survivors);
 

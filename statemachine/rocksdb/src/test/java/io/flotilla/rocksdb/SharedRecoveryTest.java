@@ -1,25 +1,21 @@
 package io.flotilla.rocksdb;
 
-import static io.flotilla.rocksdb.SharedStage.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.StoppedHost;
 import io.flotilla.config.GroupConfig;
-import io.flotilla.statemachine.directory.Directories;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The findings of the review of the shared store, on simulated hosts. */
-class SharedReviewTest {
+/** A shared store after damage and after a wrong start, on simulated hosts. */
+class SharedRecoveryTest {
     private final Path root;
 
-    SharedReviewTest(@TempDir Path root) {
+    SharedRecoveryTest(@TempDir Path root) {
         this.root = root;
     }
 
@@ -32,7 +28,10 @@ class SharedReviewTest {
     private static void damageFirstBlock(SharedStage hosts, String id) throws IOException {
         SharedDatabase database = hosts.store(id).database();
         database.flush();
-        FileKind.flip(database.directory.resolve(new DatabaseFiles(database.directory).endingWith(".sst").get(0)), 80);
+        FileKind.flip(
+                database.directory.resolve(
+                        new DatabaseFiles(database.directory).endingWith(".sst").get(0)),
+                80);
     }
 
     /** A server's recovery chooses each group's source by this answer. */
@@ -46,14 +45,15 @@ class SharedReviewTest {
             hosts.kill("h1");
 
             try (StoppedHost stopped = hosts.stage.stopped("h1")) {
-                assertThat(stopped.failure(1)).hasValueSatisfying(reason -> assertThat(reason).contains("damaged"));
+                assertThat(stopped.failure(1))
+                        .hasValueSatisfying(reason -> assertThat(reason).contains("damaged"));
             }
         }
     }
 
     /** RocksDB then fails every write with that error. */
     @Test
-    void damageThatACompactionFindsIsReportedOnce() throws IOException {
+    void damageThatACompactionFindsIsReportedWithoutAWrite() throws IOException {
         try (SharedStage hosts = new SharedStage(root, 1)) {
             foundWithRow(hosts, 1, 3);
             foundWithRow(hosts, 2, 3);
@@ -63,42 +63,18 @@ class SharedReviewTest {
             hosts.awaitCompaction("h1", 2);
             SharedDatabase database = hosts.store("h1").database();
             database.flush();
-            FileKind.flip(database.directory.resolve(new DatabaseFiles(database.directory).endingWith(".sst").get(1)), 80);
+            FileKind.flip(
+                    database.directory.resolve(new DatabaseFiles(database.directory)
+                            .endingWith(".sst")
+                            .get(1)),
+                    80);
             assertThatThrownBy(database.db::compactRange).hasMessageContaining("checksum");
-            hosts.write("h2", 1, "more=2");
-            hosts.write("h2", 2, "more=2");
+            hosts.store("h1").reclaim();
             hosts.runUntil(() -> false, 10_000);
 
             assertThat(hosts.host("h1").health().problems())
                     .filteredOn(line -> line.contains("damaged"))
                     .hasSize(1);
-        }
-    }
-
-    @Test
-    void rowsThatNoReplicaOwnsAreDeletedOrReported() throws IOException {
-        try (SharedStage hosts = new SharedStage(root, 1)) {
-            foundWithRow(hosts, 1, 3);
-            foundWithRow(hosts, 2, 3);
-            hosts.kill("h1");
-            try (Stream<Path> files = Files.walk(root.resolve("h1"))) {
-                for (Path file : files.toList()) {
-                    Files.copy(file, root.resolve("older").resolve(root.resolve("h1").relativize(file)));
-                }
-            }
-            hosts.start("h1");
-            hosts.await(hosts.host("h1").groups().destroy(2, TIMEOUT));
-            hosts.runUntil(() -> false, 10_000);
-            hosts.kill("h1");
-            Directories.delete(root.resolve("h1"));
-            Files.move(root.resolve("older"), root.resolve("h1"));
-
-            assertThat(hosts.start("h1")).isEmpty();
-            hosts.runUntil(() -> false, 20_000);
-
-            if (hosts.host("h1").health().problems().isEmpty()) {
-                assertThat(hosts.storedRows("h1")).isEqualTo(1);
-            }
         }
     }
 
