@@ -4,14 +4,13 @@ import io.flotilla.FlotillaException;
 import io.flotilla.engine.Engine;
 import io.flotilla.host.calls.CallPacer;
 import io.flotilla.host.calls.RequestIntake;
+import io.flotilla.host.calls.UnfinishedCalls;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEdit;
 import io.flotilla.request.Futures;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class PacedChanges {
     private final Engine engine;
     private final CallPacer pacer;
-    private final Map<Long, Integer> unfinished = new ConcurrentHashMap<>();
+    private final UnfinishedCalls unfinished = new UnfinishedCalls();
 
     PacedChanges(Engine engine, RequestIntake requests) {
         this.engine = engine;
@@ -41,7 +40,8 @@ final class PacedChanges {
             MembershipEdit edit,
             Duration timeout,
             Function<Duration, CompletableFuture<Membership>> change) {
-        CompletableFuture<Membership> call = pacer.run(groupId, timeout, left -> count(groupId, change.apply(left)));
+        CompletableFuture<Membership> call =
+                pacer.run(groupId, timeout, left -> unfinished.add(groupId, change.apply(left)));
         CompletableFuture<Membership> result = call.exceptionally(cause -> {
             FlotillaException failure = Futures.toFlotillaException(cause);
             String hosts = failure instanceof FlotillaException.DeadlineExceeded
@@ -56,14 +56,7 @@ final class PacedChanges {
 
     /** Whether a change of that group's members has started here, and has not ended. */
     boolean isChanging(long groupId) {
-        return unfinished.containsKey(groupId);
-    }
-
-    private CompletableFuture<Membership> count(long groupId, CompletableFuture<Membership> change) {
-        unfinished.merge(groupId, 1, Integer::sum);
-        // The count falls before the caller learns the result.
-        return change.whenComplete((members, cause) ->
-                unfinished.compute(groupId, (id, count) -> count == null || count == 1 ? null : count - 1));
+        return unfinished.contains(groupId);
     }
 
     private static List<String> requestedHosts(MembershipEdit edit) {

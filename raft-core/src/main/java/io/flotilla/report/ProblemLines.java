@@ -17,7 +17,9 @@ public final class ProblemLines {
     private static final Pattern GROUP = Pattern.compile("(?:\\[|group )(-?[0-9]+)[: ]");
 
     /** What ends the library's own words in a line, before an exception's message. */
-    private static final Pattern DETAIL = Pattern.compile(": | \\(");
+    private static final Pattern DETAIL = Pattern.compile("[:;] | \\(");
+
+    private static final Pattern HOST = Pattern.compile("host [^ ]+");
     /** The groups of placement and of the servers. A summary must not hide them, because all others depend on them. */
     private static final List<String> SYSTEM_GROUPS =
             List.of(Long.toString(Long.MAX_VALUE), Long.toString(Long.MAX_VALUE - 2));
@@ -59,7 +61,8 @@ public final class ProblemLines {
 
     /** The first cause of each kind is listed beyond the limit, so that the many causes of one kind hide no other. */
     private static boolean isListed(String key, int causes, Set<String> kinds) {
-        boolean isNewKind = kinds.size() < MAX_CAUSES && kinds.add(DETAIL.split(key, 2)[0]);
+        boolean isNewKind = kinds.size() < MAX_CAUSES
+                && kinds.add(HOST.matcher(DETAIL.split(key, 2)[0]).replaceAll(""));
         return isNewKind || causes < MAX_CAUSES;
     }
 }

@@ -14,7 +14,11 @@ import io.flotilla.request.Request;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** The client's side of a session: its window of sequence numbers. Thread safe. */
@@ -34,7 +38,7 @@ final class ClientSession implements Session {
     private final long groupId;
     private final long id;
     private final long token;
-    /** Guards {@link #states}, {@link #lowest}, {@link #next} and {@link #queue}. */
+    /** Guards {@link #states}, {@link #lowest}, {@link #next}, {@link #queue} and {@link #returning}. */
     private final Object lock = new Object();
     /**
      * A ring with the state of each sequence number in {@code [lowest, next)}. Its length is a power of two. It starts
@@ -46,6 +50,9 @@ final class ClientSession implements Session {
     private long next = 1;
     /** Serves the calls that wait for this session in a {@link SessionPool}; null while there are none. */
     private @Nullable Runnable queue;
+
+    /** The proposals that have found the session expired, and are not back in their pool's queue yet. */
+    private @Nullable Set<SessionProposal> returning;
 
     private volatile boolean closed;
     /** The average time that commands from the queue have taken after their turn. A race only loses a sample. */
@@ -168,6 +175,35 @@ final class ClientSession implements Session {
         }
     }
 
+    private void addReturning(SessionProposal proposal) {
+        synchronized (lock) {
+            returning = returning == null ? Collections.newSetFromMap(new IdentityHashMap<>()) : returning;
+            returning.add(proposal);
+        }
+    }
+
+    /** A proposal that has found the session expired is back in the queue, or has failed. */
+    void onReturned(SessionProposal proposal) {
+        Runnable serve;
+        synchronized (lock) {
+            if (returning != null) {
+                returning.remove(proposal);
+            }
+            serve = queue;
+        }
+        if (serve != null) {
+            serve.run();
+        }
+    }
+
+    /** Whether a command may still move to the next session, and must not be passed there. */
+    boolean hasUnreturned() {
+        synchronized (lock) {
+            return LongStream.range(lowest, next).anyMatch(sequence -> states[slot(sequence)] == IN_FLIGHT)
+                    || (returning != null && !returning.stream().allMatch(SessionProposal::isCancelled));
+        }
+    }
+
     long latencyNs() {
         return latencyNs;
     }
@@ -219,6 +255,7 @@ final class ClientSession implements Session {
             void beforeAnswer(@Nullable Throwable failure) {
                 if (!prepared && failure instanceof FlotillaException.SessionExpired) {
                     closed = true;
+                    addReturning(this);
                 }
                 setState(sequence, prepared && failure != null ? REPEATABLE : DONE);
             }

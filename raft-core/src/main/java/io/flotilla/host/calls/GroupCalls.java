@@ -36,6 +36,7 @@ import org.jspecify.annotations.Nullable;
 /** Calls that work on any host: they use the local replica if there is one, and otherwise the leader's. Thread safe. */
 public final class GroupCalls implements SessionOpener {
     private final RequestIntake requests;
+    private final UnfinishedCalls changesOnLeader = new UnfinishedCalls();
     private final LocalReplicas replicas;
     /** The source of random tokens. Guarded by its own monitor. */
     private final RandomSource tokens;
@@ -121,10 +122,13 @@ public final class GroupCalls implements SessionOpener {
             return CompletableFuture.failedFuture(MembershipTargets.invalid(groupId, problem));
         }
         // Only the leader can record that the members support witnesses.
-        if (local && !(witnesses && !usesFeature(groupId, GroupFeatures.WITNESSES))) {
+        // A later change takes the same path, so that it does not pass that one.
+        if (local
+                && !(witnesses && !usesFeature(groupId, GroupFeatures.WITNESSES))
+                && !changesOnLeader.contains(groupId)) {
             return requests.submit(new ReconfigureRequest(groupId, edit, Request.timeoutNs(timeout)));
         }
-        return changeOnLeader(groupId, edit, timeout);
+        return changesOnLeader.add(groupId, changeOnLeader(groupId, edit, timeout));
     }
 
     /** Submits a valid membership change on the leader's host, even if this host has a replica. */

@@ -210,7 +210,9 @@ public final class HostSessions implements ManagedSessions {
             CompletableFuture<ProposalResult> sent = proposal.start(deadlineNs - nowNs, nowNs);
             return () -> {
                 var unused = sent.whenComplete((result, failure) -> {
-                    session.addLatency(requests.nowNs() - nowNs);
+                    if (!proposal.wasRepeated()) { // an outage says nothing about the next calls
+                        session.addLatency(requests.nowNs() - nowNs);
+                    }
                     onEnded(session, proposal, result, failure);
                 });
             };
@@ -238,13 +240,20 @@ public final class HostSessions implements ManagedSessions {
                 @Nullable ProposalResult result,
                 @Nullable Throwable failure) {
             current = null;
-            if (endsSession(failure)) {
+            if (failure instanceof FlotillaException.GroupDestroyed) {
                 forProposals.discard(groupId, session.id());
             }
             if (failure == null) {
                 complete(result);
-            } else if (failure instanceof FlotillaException.SessionExpired && !proposal.mayHaveRunEarlier()) {
-                submit(proposal.command(), requests.nowNs(), true);
+            } else if (failure instanceof FlotillaException.SessionExpired) {
+                boolean moves = !proposal.mayHaveRunEarlier();
+                if (moves) {
+                    submit(proposal.command(), requests.nowNs(), true);
+                }
+                session.onReturned(proposal);
+                if (!moves) {
+                    completeExceptionally(failure);
+                }
             } else {
                 completeExceptionally(failure);
             }

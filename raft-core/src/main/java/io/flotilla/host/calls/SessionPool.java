@@ -128,7 +128,8 @@ final class SessionPool {
 
     /** The open sessions, by group id. */
     List<ClientSession> sessions() {
-        return List.copyOf(new TreeMap<>(sessions).values());
+        return new TreeMap<>(sessions)
+                .values().stream().filter(session -> !session.isClosed()).toList();
     }
 
     /** Drops a session that has expired, or whose group is gone. Does nothing if it was already replaced. */
@@ -182,7 +183,8 @@ final class SessionPool {
             user.fail(refusal);
             return;
         }
-        if (!limit.tryAcquire(waiter.bytes + OPENING_BYTES)) {
+        long bytes = waiter.bytes + OPENING_BYTES;
+        if (!(hadTurn ? limit.tryOverdraw(bytes) : limit.tryAcquire(bytes))) {
             user.fail(new FlotillaException.Busy("the proposals that wait for a session of group " + groupId
                     + " have reached the memory limit; back off"));
             return;
@@ -247,6 +249,10 @@ final class SessionPool {
             return null;
         }
         if (session == null) {
+            ClientSession expired = sessions.get(queue.groupId);
+            if (expired != null && expired.hasUnreturned()) {
+                return null;
+            }
             long latestNs =
                     queue.waiters.stream().mapToLong(each -> each.dueNs).max().orElseThrow();
             queue.busy = true;

@@ -12,7 +12,7 @@ import java.util.Arrays;
 public class SessionProposal extends RetriedRequest<ProposalResult> {
     private final byte[] entry;
     private boolean usesReserve;
-    private boolean isRetry;
+    private int attempts;
 
     public SessionProposal(RequestPort requests, long groupId, byte[] entry, Effect effect) {
         super(requests, groupId, effect);
@@ -23,10 +23,10 @@ public class SessionProposal extends RetriedRequest<ProposalResult> {
     protected final Proposal newAttempt(long timeoutNs) {
         Proposal attempt = new Proposal(groupId, EntryKind.SESSION, entry, timeoutNs, Routing.FORWARD, 0);
         attempt.setUsesReserve(usesReserve);
-        if (isRetry && isAwaited()) {
+        if (attempts++ > 0 && isAwaited()) {
             attempt.allowOverdraft();
         }
-        isRetry = true;
+
         return attempt;
     }
 
@@ -36,6 +36,11 @@ public class SessionProposal extends RetriedRequest<ProposalResult> {
      */
     boolean isAwaited() {
         return false;
+    }
+
+    /** Call it once the proposal has ended. */
+    final boolean wasRepeated() {
+        return attempts > 1;
     }
 
     /** See {@link Proposal#usesReserve}. Call it before the start. */

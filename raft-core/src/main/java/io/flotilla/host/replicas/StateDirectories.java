@@ -146,11 +146,11 @@ public final class StateDirectories {
     }
 
     private void deleteFromStores() {
-        for (Map.Entry<ReplicaKey, Location> each : locations.entrySet()) {
-            if (each.getValue().record.shared() && !tryDelete(each.getKey(), each.getValue()) && deletionsWait.get()) {
-                return; // the others would fail too
+        locations.forEach((key, location) -> {
+            if (location.record.shared()) {
+                tryDelete(key, location);
             }
-        }
+        });
     }
 
     public Collection<SharedStore> sharedStores() {

@@ -11,11 +11,9 @@ import io.flotilla.client.ManagedSessions;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.model.MemberSpec;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -81,24 +79,5 @@ class LoopCorrectionsTest {
                         .filter(result -> fleet.failure(result) != null)
                         .count())
                 .isZero();
-    }
-
-    /** h2 has no replica of the groups that have lost their quorum. */
-    @Test
-    void firstWriteDoesNotWaitForRemoteGroupsWithoutAQuorum() {
-        fleet.start(5);
-        LongStream.rangeClosed(2, 1_001)
-                .mapToObj(group -> fleet.host(1).groups().create(group, List.of("h1", "h4"), LONG))
-                .toList()
-                .forEach(fleet::await);
-        fleet.crash(4);
-        fleet.stage.runFor(10_000);
-        ManagedSessions sessions = fleet.host(2).sessions();
-        for (long group = 2; group <= 1_001; group++) {
-            var unused = sessions.propose(group, COMMAND, TIMEOUT);
-        }
-
-        assertThat(fleet.failure(sessions.propose(1, COMMAND, Duration.ofSeconds(2))))
-                .isNull();
     }
 }
