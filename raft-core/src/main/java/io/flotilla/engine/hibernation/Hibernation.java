@@ -81,7 +81,7 @@ public final class Hibernation implements ReplicaHooks {
         this.membersRetriedNs = timers.nowNs();
         this.scheduler = new ElectionScheduler(pacer, groups, timers, peers, pulses);
         this.lapses = new LapseQueue(groups, timers, agreements, 2 * limits.manyAwake(), this::applyLapse);
-        this.awaited = new AwaitedHosts(links, scheduler);
+        this.awaited = new AwaitedHosts(links, scheduler, limits.pacedRounds());
         this.idle = new IdleReplicas(config.hibernation(), seed, scheduler, agreements, losses, awaited, outbound);
     }
 
@@ -310,7 +310,9 @@ public final class Hibernation implements ReplicaHooks {
             if (forbidsSleep && replica.memberOn(host) != 0) {
                 scheduler.queueToWake(replica);
             }
-            if (mayHaveUnstartedMember(replica) && !replica.raft().isStreamingTo(replica.memberOn(host))) {
+            if (mayHaveUnstartedMember(replica)
+                    && !replica.raft().isStreamingTo(replica.memberOn(host))
+                    && !awaited.willWake(replica, host)) {
                 queueRecheck(replica, host);
             }
         }
@@ -346,7 +348,7 @@ public final class Hibernation implements ReplicaHooks {
 
     /** The time from which {@link #onHeartbeatInterval} has work; {@code Long.MAX_VALUE} for never. */
     public long nextBeatNs() {
-        return losses.needsEchoes() ? timers.nowNs() : pulses.nextDeadlineNs(timers);
+        return losses.needsEchoes() || awaited.hasQueued() ? timers.nowNs() : pulses.nextDeadlineNs(timers);
     }
 
     /** Called at most once per interval. A host with a stalled log store sends no pulses, so its groups wake. */

@@ -77,6 +77,41 @@ class LoopsTest {
     }
 
     @Test
+    void changesThatHaveWaitedForAHostContinueInTurn() {
+        Fleet many = Fleet.on(
+                new Stage(
+                        Shape.plain().with(Setting.HOSTS, 4),
+                        7,
+                        EngineConfig.DEFAULT.withWorkers(1, 1),
+                        Fleet.limits(4 * SLOTS, InternalLimits.PRODUCTION.groupsInProgress())),
+                300);
+        many.startAll();
+        many.awaitReady();
+        var added = many.ids()
+                .mapToObj(group -> many.host(1).groups().addMember(group, "h4", "", LONG))
+                .toList();
+        many.stage.runFor(30_000);
+        many.stage.setDelays(40);
+        many.stage.start("h4");
+        many.ids().forEach(group -> many.host(4).startReplica(GroupConfig.joining(group), many.factory("h4", group)));
+
+        long most = 0;
+        while (!added.stream().allMatch(CompletableFuture::isDone)) {
+            many.stage.runFor(50);
+            most = Math.max(
+                    most,
+                    many.ids()
+                            .filter(group -> many.host(1).info(group).membership().members().values().stream()
+                                    .anyMatch(member ->
+                                            member.role() != member.target() && member.storeIncarnation() != 0))
+                            .count());
+        }
+
+        assertThat(most).as("the changes that continue at once").isBetween(1L, 100L);
+        added.forEach(many::await);
+    }
+
+    @Test
     void otherKindsOfCallsPassALoop() {
         addToAll(LONG);
 
