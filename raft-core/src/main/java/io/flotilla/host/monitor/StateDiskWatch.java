@@ -26,9 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watches the disks of the state machines for low space, damaged stores and unowned directories, and reports a disk that is near its
- * reserve to the leaders. It has its own thread, so that a disk that hangs blocks no health check. The thread starts
- * once the host knows such a disk. Thread safe.
+ * Watches the disks of the state machines for low space, damaged stores and unowned directories, and reports a disk
+ * that is near its reserve to the leaders. It has its own thread, so that a disk that hangs blocks no health check. The
+ * thread starts once the host knows such a disk. Thread safe.
  */
 public final class StateDiskWatch implements EngineAgent {
     private static final Logger LOG = LoggerFactory.getLogger(StateDiskWatch.class);

@@ -33,9 +33,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Knows where the library keeps the states of replicas, in directories or in shared stores, and deletes those of deleted
- * replicas. The record of a state outlives its replica until that is done, so a restart repeats the deletion. In a
- * shared store, that deletion waits until a factory names the store. Thread safe.
+ * Knows where the library keeps the states of replicas, in directories or in shared stores, and deletes those of
+ * deleted replicas. The record of a state outlives its replica until that is done, so a restart repeats the deletion.
+ * In a shared store, that deletion waits until a factory names the store. Thread safe.
  */
 public final class StateDirectories {
     private static final Logger LOG = LoggerFactory.getLogger(StateDirectories.class);

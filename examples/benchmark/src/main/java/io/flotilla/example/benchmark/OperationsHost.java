@@ -113,7 +113,10 @@ public final class OperationsHost {
                         .build());
     }
 
-    /** The arguments are its number from 1, its directory, the number of groups, whether they share a database, and the ports of all hosts. */
+    /**
+     * The arguments are its number from 1, its directory, the number of groups, whether they share a database, and the
+     * ports of all hosts.
+     */
     public static void main(String[] arguments) throws IOException, InterruptedException {
         OperationsHost process = new OperationsHost(
                 Integer.parseInt(arguments[0]),
