@@ -14,8 +14,7 @@ import io.flotilla.request.Request;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.Collections;
-import java.util.IdentityHashMap;
+import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
@@ -177,7 +176,7 @@ final class ClientSession implements Session {
 
     private void addReturning(SessionProposal proposal) {
         synchronized (lock) {
-            returning = returning == null ? Collections.newSetFromMap(new IdentityHashMap<>()) : returning;
+            returning = returning == null ? new LinkedHashSet<>() : returning;
             returning.add(proposal);
         }
     }
