@@ -1,5 +1,6 @@
 package io.flotilla.statemachine;
 
+import io.flotilla.statemachine.directory.SharedStores;
 import io.flotilla.statemachine.managed.ManagedConcurrent;
 import io.flotilla.statemachine.managed.ManagedDirectory;
 import io.flotilla.statemachine.managed.ManagedInMemory;
@@ -73,6 +74,16 @@ public final class StateMachineFactory {
     /** The absolute root of the replicas' directories; null unless this factory is from {@link #inDirectory}. */
     public @Nullable Path directoryRoot() {
         return root;
+    }
+
+    /**
+     * Whether the library keeps the replicas' states, and deletes each with its replica. That holds for the factories
+     * of {@link #inDirectory} and of the RocksDB stores.
+     *
+     * @since 0.11
+     */
+    public boolean hasManagedStorage() {
+        return root != null || SharedStores.of(this) != null;
     }
 
     /** The kind of every state machine this factory makes. */

@@ -14,7 +14,6 @@ import io.flotilla.server.ServerRecord.Origin;
 import io.flotilla.statemachine.Meters;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
-import io.flotilla.statemachine.directory.SharedStores;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -89,9 +88,7 @@ public final class ClusterServer implements AutoCloseable {
      *     when a replica moves; pass a resolver with {@code deleteState} instead
      */
     public static Builder builder(ServerSettings settings, StateMachineFactory factory) {
-        if (factory.kind() == StateMachineKind.ON_DISK
-                && factory.directoryRoot() == null
-                && SharedStores.of(factory) == null) {
+        if (factory.kind() == StateMachineKind.ON_DISK && !factory.hasManagedStorage()) {
             throw new FlotillaException.InvalidRequest("an OnDiskStateMachine keeps files that must be deleted when its"
                     + " replica moves; pass a ReplicaResolver that implements deleteState in place of the factory");
         }
