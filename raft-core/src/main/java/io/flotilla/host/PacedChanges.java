@@ -20,11 +20,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class PacedChanges {
     private final Engine engine;
+    private final RequestIntake requests;
     private final CallPacer pacer;
     private final UnfinishedCalls unfinished = new UnfinishedCalls();
 
     PacedChanges(Engine engine, RequestIntake requests) {
         this.engine = engine;
+        this.requests = requests;
         this.pacer = new CallPacer(requests, "changes of groups", CallPacer.GROUP_SLOT);
     }
 
@@ -41,7 +43,8 @@ final class PacedChanges {
             Duration timeout,
             Function<Duration, CompletableFuture<Membership>> change) {
         CompletableFuture<Membership> call =
-                pacer.run(groupId, timeout, left -> unfinished.add(groupId, change.apply(left)));
+                pacer.runCopying(
+                groupId, timeout, () -> copiesState(groupId, edit), left -> unfinished.add(groupId, change.apply(left)));
         CompletableFuture<Membership> result = call.exceptionally(cause -> {
             FlotillaException failure = Futures.toFlotillaException(cause);
             String hosts = failure instanceof FlotillaException.DeadlineExceeded
@@ -57,6 +60,17 @@ final class PacedChanges {
     /** Whether a change of that group's members has started here, and has not ended. */
     boolean isChanging(long groupId) {
         return unfinished.contains(groupId);
+    }
+
+    /**
+     * Whether the change may copy a state at once. A learner that waits for its snapshot keeps its group awake, so
+     * thousands of them would leave no time for the transfers.
+     */
+    private boolean copiesState(long groupId, MembershipEdit edit) {
+        List<String> hosts = requestedHosts(edit);
+        return !hosts.isEmpty()
+                && !requests.isLeaderless(groupId)
+                && UnconnectedHosts.describe(engine, hosts).isEmpty();
     }
 
     private static List<String> requestedHosts(MembershipEdit edit) {

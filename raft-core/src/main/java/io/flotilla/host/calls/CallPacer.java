@@ -1,5 +1,6 @@
 package io.flotilla.host.calls;
 
+import java.util.function.BooleanSupplier;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.request.CallerFuture;
@@ -25,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * their group send heartbeats. If thousands ran at once, those would time out in the queues.
  *
  * <p>A slot expires, so that calls which wait for a host that is down do not block the others. As in a step worker's
- * admission, the expiry follows the time that calls take. Otherwise a slow host would get more work.
+ * admission, the expiry follows the time that calls take. Otherwise a slow host would get more work. A call that
+ * copies a state keeps its slot for {@link #STATE_SLOT}, because it waits in the queue of the snapshot transfers.
  */
 public final class CallPacer {
     /** The least time for which a call keeps its slot, if it needs only some round trips. */
@@ -52,12 +54,19 @@ public final class CallPacer {
 
         long number;
         long startedNs;
+        BooleanSupplier copiesState = () -> false;
+        volatile boolean hasStateSlot;
 
         Call(long groupId, long deadlineNs, Function<Duration, CompletableFuture<T>> work, Supplier<String> obstacles) {
             this.groupId = groupId;
             this.deadlineNs = deadlineNs;
             this.work = work;
             this.obstacles = obstacles;
+        }
+
+        CompletableFuture<T> begin(Duration left) {
+            hasStateSlot = copiesState.getAsBoolean();
+            return work.apply(left);
         }
     }
 
@@ -106,15 +115,31 @@ public final class CallPacer {
     /** @param obstacles for the message of a call that times out before its turn: empty, or begins with "; " */
     public <T extends @Nullable Object> CompletableFuture<T> run(
             long groupId, Duration timeout, Function<Duration, CompletableFuture<T>> work, Supplier<String> obstacles) {
+        return run(groupId, timeout, work, obstacles, () -> false);
+    }
+
+    /** @param copiesState is asked when the call starts */
+    public <T extends @Nullable Object> CompletableFuture<T> runCopying(
+            long groupId, Duration timeout, BooleanSupplier copiesState, Function<Duration, CompletableFuture<T>> work) {
+        return run(groupId, timeout, work, () -> "", copiesState);
+    }
+
+    private <T extends @Nullable Object> CompletableFuture<T> run(
+            long groupId,
+            Duration timeout,
+            Function<Duration, CompletableFuture<T>> work,
+            Supplier<String> obstacles,
+            BooleanSupplier copiesState) {
         long timeoutNs = Request.timeoutNs(timeout);
         if (requests.refusal(timeoutNs) != null) {
             return work.apply(timeout); // it fails with its own error
         }
         Call<T> call = new Call<>(groupId, requests.nowNs() + timeoutNs, work, obstacles);
+        call.copiesState = copiesState;
         if (tryTakeSlotAtOnce(call)) {
             CompletableFuture<T> result = null;
             try {
-                result = work.apply(timeout);
+                result = call.begin(timeout);
                 return result;
             } finally {
                 freeSlotWhenDone(call, result);
@@ -166,7 +191,7 @@ public final class CallPacer {
             if (nextSlotNs(nowNs) - nowNs > 0) {
                 return false;
             }
-            running.remove(running.iterator().next());
+            running.remove(firstToExpire());
             typicalNs -= typicalNs / DECAY_DIVISOR;
         }
         call.startedNs = nowNs;
@@ -176,9 +201,22 @@ public final class CallPacer {
 
     /** When a slot is free, unless a call ends earlier. */
     private long nextSlotNs(long nowNs) {
-        return running.size() < requests.maxPacedCalls()
-                ? nowNs
-                : running.iterator().next().startedNs + Math.max(minSlotNs, EXPIRY_FACTOR * typicalNs);
+        return running.size() < requests.maxPacedCalls() ? nowNs : expiryOf(firstToExpire());
+    }
+
+    private Call<?> firstToExpire() {
+        Call<?> oldest = running.iterator().next();
+        for (Call<?> call : running) {
+            if (!call.hasStateSlot) {
+                return expiryOf(call) - expiryOf(oldest) < 0 ? call : oldest;
+            }
+        }
+        return oldest;
+    }
+
+    private long expiryOf(Call<?> call) {
+        return call.startedNs
+                + (call.hasStateSlot ? STATE_SLOT.toNanos() : Math.max(minSlotNs, EXPIRY_FACTOR * typicalNs));
     }
 
     private synchronized void enqueue(Call<?> call) {
@@ -249,7 +287,7 @@ public final class CallPacer {
         try {
             // A call that is done was cancelled.
             result = leftNs > 0 && !call.isDone()
-                    ? call.work.apply(Duration.ofNanos(leftNs))
+                    ? call.begin(Duration.ofNanos(leftNs))
                     : CompletableFuture.failedFuture(timeoutError(call));
         } catch (RuntimeException e) {
             result = CompletableFuture.failedFuture(e);

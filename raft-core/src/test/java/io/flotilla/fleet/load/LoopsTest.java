@@ -76,6 +76,20 @@ class LoopsTest {
         added.forEach(call -> assertThat(fleet.await(call).voters()).containsValue("h4"));
     }
 
+    /** The new host runs, but its replicas do not catch up, as in a long queue of snapshots. */
+    @Test
+    void changesForAConnectedHostKeepTheirSlots() {
+        fleet.stage.start("h4");
+        var unused = groups.addMember(1, "h4", "", LONG);
+        fleet.stage.runFor(3_000);
+        addToAll(LONG);
+        fleet.stage.runFor(20_000);
+
+        assertThat(groupsWithLearner()).isBetween((long) SLOTS, 2L * SLOTS);
+        fleet.stage.runFor(15_000);
+        assertThat(groupsWithLearner()).isGreaterThanOrEqualTo(2L * SLOTS - 1);
+    }
+
     @Test
     void changesThatHaveWaitedForAHostContinueInTurn() {
         Fleet many = Fleet.on(
