@@ -418,7 +418,7 @@ public final class Shards {
     }
 
     private <T extends @Nullable Object> CompletableFuture<T> handOver(CompletableFuture<T> result) {
-        return callbacks == null ? result : Threads.handOver(result, callbacks);
+        return callbacks == null ? Threads.guarded(result) : Threads.handOver(result, callbacks);
     }
 
     private static long hashOf(byte[] key) {

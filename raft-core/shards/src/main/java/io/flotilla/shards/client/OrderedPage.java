@@ -2,6 +2,7 @@ package io.flotilla.shards.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.flotilla.request.CallerFuture;
 import io.flotilla.shards.MatchPage;
 import io.flotilla.shards.ShardStatus;
 import io.flotilla.shards.format.Failures;
@@ -49,7 +50,7 @@ final class OrderedPage {
     private final Poll poll;
     private final SearchQuery whole;
     private final Comparator<byte[]> order;
-    private final CompletableFuture<MatchPage<byte[]>> result = new CompletableFuture<>();
+    private final CompletableFuture<MatchPage<byte[]>> result = new CallerFuture<>();
 
     // Guarded by this.
     /** The results up to {@link #end}, in order. */

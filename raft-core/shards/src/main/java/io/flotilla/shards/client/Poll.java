@@ -2,6 +2,7 @@ package io.flotilla.shards.client;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.request.CallerFuture;
 import io.flotilla.shards.ShardScheduler;
 import io.flotilla.shards.format.Failures;
 import io.flotilla.shards.format.Threads;
@@ -41,7 +42,7 @@ public record Poll(ShardScheduler scheduler, long deadlineMs) {
      * @param attempt gets its timeout
      */
     public <T> CompletableFuture<T> until(Outcome outcome, Function<Duration, CompletableFuture<T>> attempt) {
-        CompletableFuture<T> result = new CompletableFuture<>();
+        CompletableFuture<T> result = new CallerFuture<>();
         run(outcome, attempt, result, null);
         return result;
     }

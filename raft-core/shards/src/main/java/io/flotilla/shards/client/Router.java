@@ -5,6 +5,7 @@ import io.flotilla.GroupCaller;
 import io.flotilla.Outcome;
 import io.flotilla.client.ManagedSessions;
 import io.flotilla.config.Limits;
+import io.flotilla.request.CallerFuture;
 import io.flotilla.shards.ShardScheduler;
 import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.Failures;
@@ -277,7 +278,7 @@ public final class Router implements Sender {
 
     /** One request. Its steps run one after another. */
     private final class Call {
-        final CompletableFuture<Result> result = new CompletableFuture<>();
+        final CompletableFuture<Result> result = new CallerFuture<>();
         final long number = lastCallNumber.incrementAndGet();
         /** The questions of its searches so far, which lengthen the pauses of the next. */
         int hops;

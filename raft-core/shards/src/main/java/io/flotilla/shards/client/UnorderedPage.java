@@ -1,5 +1,6 @@
 package io.flotilla.shards.client;
 
+import io.flotilla.request.CallerFuture;
 import io.flotilla.shards.MatchPage;
 import io.flotilla.shards.format.Failures;
 import io.flotilla.shards.format.FindQuery;
@@ -48,7 +49,7 @@ final class UnorderedPage {
     private final FindQuery whole;
     private final List<MatchPage.Match<byte[]>> matches = new ArrayList<>();
     private final List<MatchPage.Failure> failures = new ArrayList<>();
-    private final CompletableFuture<MatchPage<byte[]>> result = new CompletableFuture<>();
+    private final CompletableFuture<MatchPage<byte[]>> result = new CallerFuture<>();
 
     /** The prefetched answers, by their first hash. */
     private final TreeMap<Long, CompletableFuture<Part>> ahead = new TreeMap<>();

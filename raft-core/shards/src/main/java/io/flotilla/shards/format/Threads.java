@@ -1,5 +1,6 @@
 package io.flotilla.shards.format;
 
+import io.flotilla.request.CallerFuture;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -64,7 +65,7 @@ public final class Threads {
         if (source.isDone()) {
             return source;
         }
-        CompletableFuture<T> result = new CompletableFuture<>() {
+        CompletableFuture<T> result = new CallerFuture<>() {
             @Override
             public boolean cancel(boolean mayInterrupt) {
                 boolean isCancelled = super.cancel(mayInterrupt);
@@ -84,11 +85,17 @@ public final class Threads {
         return result;
     }
 
-    private static void leaveTimer(Runnable completion) {
+    /** Returns a future that throws if an engine thread waits for it. Cancelling it cancels the source. */
+    public static <T extends @Nullable Object> CompletableFuture<T> guarded(CompletableFuture<T> source) {
+        return source instanceof CallerFuture ? source : handOver(source, Runnable::run);
+    }
+
+    /** Runs a task that may block: on this thread, unless that is the timer thread. */
+    public static void leaveTimer(Runnable task) {
         if (Thread.currentThread() instanceof TimerThread) {
-            CALLBACKS.execute(completion);
+            CALLBACKS.execute(task);
         } else {
-            completion.run();
+            task.run();
         }
     }
 }
