@@ -24,6 +24,7 @@ import io.flotilla.shards.format.ShardIds;
 import io.flotilla.shards.format.ShardLimits;
 import io.flotilla.shards.format.Threads;
 import io.flotilla.shards.format.Wire;
+import io.flotilla.shards.recording.HandlerThread;
 import io.flotilla.statemachine.Result;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -313,6 +314,7 @@ public final class Shards {
         return checked(() -> {
             ShardLimits.requireWithin("the limit of a page", limit, MAX_PAGE_KEYS);
             byte[] encoded = term == null ? new byte[0] : name("an index term", term);
+            HandlerThread.requireOutsideHandler();
             return handOver(finder.find(encoded, sized(query).clone(), from, limit, reportsFailures, timeout));
         });
     }
@@ -331,6 +333,7 @@ public final class Shards {
     CompletableFuture<MatchPage<byte[]>> search(
             SearchRange range, byte[] query, byte @Nullable [] cursor, int limit, Duration timeout) {
         ShardLimits.requireWithin("the limit of a page", limit, MAX_PAGE_KEYS);
+        HandlerThread.requireOutsideHandler();
         return handOver(finder.search(range, sized(query).clone(), cursor, limit, timeout));
     }
 
@@ -414,6 +417,7 @@ public final class Shards {
     }
 
     private CompletableFuture<Result> send(long hash, byte[] request, boolean command, long timeoutMs) {
+        HandlerThread.requireOutsideHandler();
         return handOver(router.send(hash, request, command, timeoutMs));
     }
 

@@ -41,12 +41,14 @@ import io.flotilla.shards.partition.PageLookups;
 import io.flotilla.shards.partition.ParkedMessages;
 import io.flotilla.shards.partition.PartitionUpdates;
 import io.flotilla.shards.partition.PartitionView;
+import io.flotilla.shards.partition.Queries;
 import io.flotilla.shards.partition.RecordedTimers;
 import io.flotilla.shards.partition.Renewal;
 import io.flotilla.shards.partition.Replays;
 import io.flotilla.shards.partition.Scope;
 import io.flotilla.shards.recording.LeaderMachine;
 import io.flotilla.shards.recording.Preparer;
+import io.flotilla.shards.recording.QueryRunner;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.CommandFailedException;
 import io.flotilla.statemachine.LeaderAware;
@@ -122,7 +124,7 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
     @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     private record Decoded(byte @Nullable [] bytes, ShardState state) {}
 
-    private final PartitionMachine application;
+    private final Queries queries;
     private final PartitionUpdates updates;
     private final Deadlines deadlines;
     private final Context context;
@@ -138,7 +140,6 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
     private long deliveryMs;
 
     public ShardMachine(PartitionMachine application, Context context) {
-        this.application = application;
         this.calls = new CallWatch(context.group, context.clockMs);
         this.ages = new Ages(context.clockMs);
         this.updates = new PartitionUpdates(application, calls);
@@ -150,6 +151,9 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
         this.preparer = application instanceof LeaderMachine recorded
                 ? new Preparer(context.group, recorded, calls, context.work.runningCall(), context.wallClockMs)
                 : null;
+        this.queries = application instanceof LeaderMachine recorded
+                ? new QueryRunner(context.group, recorded, calls)
+                : (query, partition) -> calls.lookUp(application, query, partition);
     }
 
     @Override
@@ -590,7 +594,7 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
         }
         PartitionView partition = new PartitionView(store, RowKeys.prefix(hash, key));
         try {
-            return Envelope.answer(calls.lookUp(application, in.rest(), partition));
+            return Envelope.answer(queries.lookUp(in.rest(), partition));
         } catch (FlotillaException.Rejected | FlotillaException.Unsupported | OutsideLimits e) {
             if (preparer == null) {
                 throw e;
@@ -612,7 +616,7 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
                         store,
                         shared(store),
                         query,
-                        new PageLookups(application, calls),
+                        new PageLookups(queries, calls),
                         context.readableKeys.apply(query),
                         context.maxAnswerBytes.getAsInt()))
                 : Envelope.refusal();
@@ -624,7 +628,7 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
                         store,
                         shared(store),
                         query,
-                        new PageLookups(application, calls),
+                        new PageLookups(queries, calls),
                         context.readableKeys.apply(query.find()),
                         context.maxAnswerBytes.getAsInt())
                 : Envelope.refusal();

@@ -1,7 +1,6 @@
 package io.flotilla.shards.partition;
 
 import io.flotilla.FlotillaException;
-import io.flotilla.shards.PartitionMachine;
 import io.flotilla.shards.format.FindQuery;
 import org.jspecify.annotations.Nullable;
 
@@ -12,13 +11,13 @@ public final class PageLookups {
     /** The overhead of a page with one match, beyond the key and the answer. */
     private static final int FRAMING_BYTES = 20;
 
-    private final PartitionMachine application;
+    private final Queries queries;
     private final CallWatch watch;
     private final long startMs;
 
     /** Starts the time of a page. */
-    public PageLookups(PartitionMachine application, CallWatch watch) {
-        this.application = application;
+    public PageLookups(Queries queries, CallWatch watch) {
+        this.queries = queries;
         this.watch = watch;
         this.startMs = watch.nowMs();
     }
@@ -29,7 +28,7 @@ public final class PageLookups {
 
     /** Throws if the answer and its key do not fit into {@code maxBytes}. */
     byte @Nullable [] lookUp(FindQuery query, PartitionView partition, int maxBytes) throws Exception {
-        byte[] answer = watch.lookUp(application, query.query().clone(), partition);
+        byte[] answer = queries.lookUp(query.query().clone(), partition);
         if (answer != null && (long) answer.length + partition.key().length + FRAMING_BYTES > maxBytes) {
             throw new FlotillaException.PayloadTooBig("the answer has " + answer.length
                     + " bytes, but maxMessageBytes leaves room for "

@@ -7,28 +7,21 @@ import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.partition.CallWatch;
 import io.flotilla.shards.partition.OutsideLimits;
 import java.util.Objects;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Runs one call of the application, and turns whatever it returns or throws into a result. Not thread safe. */
 final class CallRunner {
-    private static final Logger LOG = LoggerFactory.getLogger(CallRunner.class);
-    private static final long LOG_EVERY_MS = 10_000;
-
     /** Application code. It returns an answer. */
     @FunctionalInterface
     interface Call {
         byte[] run() throws Exception;
     }
 
-    private final long group;
     private final CallWatch watch;
     private final RunningCall running;
-    private long nextLogMs = Long.MIN_VALUE;
-    private long unlogged;
+    private final FailureLog failures;
 
     CallRunner(long group, CallWatch watch, RunningCall running) {
-        this.group = group;
+        this.failures = new FailureLog(group, watch::nowMs);
         this.watch = watch;
         this.running = running;
     }
@@ -37,6 +30,7 @@ final class CallRunner {
     byte[] run(CallWatch.Kind kind, Recorder partition, Call call) {
         long startMs = watch.nowMs();
         running.begin(kind, partition.key(), startMs);
+        HandlerThread thread = HandlerThread.enter(partition.key());
         try {
             byte[] answer = call.run();
             partition.count(answer.length);
@@ -46,6 +40,7 @@ final class CallRunner {
             partition.close();
             return resultOf(kind, partition.key(), e);
         } finally {
+            thread.leave();
             running.end();
             watch.end(kind, partition.key(), startMs);
         }
@@ -57,30 +52,13 @@ final class CallRunner {
         }
         boolean isBug = !(failure instanceof OutsideLimits || failure instanceof FlotillaException.Unsupported);
         if (isBug || kind != CallWatch.Kind.COMMAND) { // no caller learns of those
-            log(kind, key, failure);
+            failures.log(kind, key, failure);
         }
         if (isBug) {
             return Envelope.failure("the " + kind.text() + " of key " + RowKeys.describe(key) + " threw "
                     + describe(failure) + "; the leader's log has the stack");
         }
         return LeaderMachine.resultOf((RuntimeException) failure);
-    }
-
-    private void log(CallWatch.Kind kind, byte[] key, Throwable failure) {
-        unlogged++;
-        if (watch.nowMs() < nextLogMs) {
-            return;
-        }
-        nextLogMs = watch.nowMs() + LOG_EVERY_MS;
-        long calls = unlogged;
-        unlogged = 0;
-        String line =
-                "a {} of key {} has failed, and changed nothing; group {} has had {} such calls since the last error";
-        try {
-            LOG.error(line, kind.text(), RowKeys.describe(key), group, calls, failure);
-        } catch (RuntimeException | StackOverflowError e) { // the exception's methods are user code
-            LOG.error(line, kind.text(), RowKeys.describe(key), group, calls);
-        }
     }
 
     private static String describe(Throwable failure) {
