@@ -14,6 +14,7 @@ import io.flotilla.statemachine.StorageFullException;
 import io.flotilla.statemachine.TimedStateMachine;
 import io.flotilla.statemachine.directory.ReplicaDirectory;
 import io.flotilla.statemachine.directory.StateHome;
+import io.flotilla.statemachine.managed.LookupHold;
 import io.flotilla.statemachine.managed.ManagedStateMachine;
 import io.flotilla.statemachine.managed.ManagedStorage;
 import java.util.List;
@@ -556,13 +557,14 @@ public final class ReplicaMachine {
             throw new IllegalStateException("the state machine has failed in an update");
         }
         users.incrementAndGet();
+        LookupHold hold = LookupHold.enter(this::releaseReference);
         try {
             return machine.lookup(query);
         } catch (Exception e) {
             damage.onFailure(e);
-            throw e;
+            throw hold.isReleased() ? new IllegalStateException("the query ran too long, and lost its snapshot", e) : e;
         } finally {
-            releaseReference();
+            hold.leave();
         }
     }
 

@@ -8,6 +8,7 @@ import io.flotilla.statemachine.DamagedStateException;
 import io.flotilla.statemachine.LeaderAware;
 import io.flotilla.statemachine.ReserveUse;
 import io.flotilla.statemachine.Result;
+import io.flotilla.statemachine.managed.LookupHold;
 import io.flotilla.statemachine.managed.Preparing;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -120,6 +121,7 @@ abstract class Adapter implements Preparing {
             return newHash();
         }
         SnapshotView view = newSnapshot();
+        LookupHold hold = LookupHold.enter(view::release);
         try {
             return view.guard(() -> Optional.ofNullable(machine.lookup(query, view)))
                     .orElse(null);
@@ -127,7 +129,7 @@ abstract class Adapter implements Preparing {
             onDamagedLookup();
             throw e;
         } finally {
-            view.release();
+            hold.leave();
         }
     }
 

@@ -7,6 +7,7 @@ import io.flotilla.statemachine.ReserveUse;
 import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.StoppedException;
 import io.flotilla.statemachine.StorageFullException;
+import io.flotilla.statemachine.managed.LookupHold;
 import io.flotilla.statemachine.managed.ManagedStorage;
 import java.io.IOException;
 import java.io.InputStream;
@@ -122,10 +123,11 @@ class SharedAdapter extends Adapter implements OnDiskStateMachine<SharedAdapter.
     @Override
     public final @Nullable Object lookup(Object query) throws Exception {
         database.retain();
+        LookupHold hold = LookupHold.enter(database::release);
         try {
             return super.lookup(query);
         } finally {
-            database.release();
+            hold.leave();
         }
     }
 

@@ -104,10 +104,11 @@ final class DirectoryAdapter implements OnDiskStateMachine<Checkpoint> {
         if (!opened || !tryEnter()) {
             throw new IllegalStateException("the state machine is not open");
         }
+        LookupHold hold = LookupHold.enter(this::close);
         try {
             return machine.lookup(query);
         } finally {
-            close();
+            hold.leave();
         }
     }
 
