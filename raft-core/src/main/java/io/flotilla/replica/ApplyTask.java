@@ -17,6 +17,7 @@ import io.flotilla.statemachine.CommandFailedException;
 import io.flotilla.statemachine.StorageFullException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -119,8 +120,12 @@ public final class ApplyTask implements ReplicaMachine.Results {
                 || (low < high && machine.applyMayBlock());
     }
 
-    /** Runs user code, on an apply thread or, if it does not block, on the step worker. */
-    public void run() {
+    /**
+     * Runs user code, on an apply thread or, if it does not block, on the step worker.
+     *
+     * @return false after {@link #detach}: the replica has the task back, and this thread must not touch it
+     */
+    public boolean run() {
         started = true;
         batchAt = 0;
         awaitedAt = 0;
@@ -152,12 +157,23 @@ public final class ApplyTask implements ReplicaMachine.Results {
             afterResults();
         }
         deliverCompletions();
-        if (failure == null && preparing != null) {
-            preparing.run();
+        if (failure == null && preparing != null && !preparing.run()) {
+            return false;
         }
         if (failure == null && !lookups.isEmpty()) {
             runLookups();
         }
+        return true;
+    }
+
+    /** Whether the task's thread is preparing proposals. Call only while that thread cannot leave user code. */
+    public boolean isPreparing() {
+        return preparing != null && preparing.isRunning();
+    }
+
+    /** Ends the task with the proposals that it has prepared so far. Requires {@link #isPreparing}. */
+    public void detach() {
+        Objects.requireNonNull(preparing).detach();
     }
 
     /** Leaves the lookups that do not fit in one slice to the next task, so that they take turns with commands. */

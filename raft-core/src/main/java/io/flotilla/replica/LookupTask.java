@@ -24,6 +24,8 @@ public final class LookupTask implements GroupWork {
     private long seenNs;
 
     private volatile boolean done;
+    /** Whether a slow lookup has kept a thread, so that several threads may serve the reads. */
+    private volatile boolean detached;
     /** Why the rest of the reads must fail; null while the replica serves reads. Owned by the step worker. */
     @Nullable
     FlotillaException stopCause;
@@ -54,6 +56,17 @@ public final class LookupTask implements GroupWork {
     @Override
     public long progress() {
         return next.get();
+    }
+
+    @Override
+    public boolean canDetach() {
+        return true;
+    }
+
+    @Override
+    public boolean detach() {
+        detached = true;
+        return next.get() < reads.size();
     }
 
     @Override
@@ -141,7 +154,7 @@ public final class LookupTask implements GroupWork {
 
     /** Whether all reads were served, or moved to another task. */
     boolean isDone() {
-        return done;
+        return detached ? reads.stream().allMatch(ReadRequest::isDone) : done;
     }
 
     /** Collects the incomplete reads whose deadline has passed. */

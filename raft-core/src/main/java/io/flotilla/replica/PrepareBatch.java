@@ -48,6 +48,8 @@ final class PrepareBatch implements Preparation {
     private final long oldestTicket;
     private long endNs;
     private long bytes;
+    /** Whether a thread is in {@link #run}, and still owns the batch. */
+    private volatile boolean running;
 
     PrepareBatch(ReplicaMachine machine, LongSupplier clockNs, long term, long timeMs, long oldestTicket) {
         this.machine = machine;
@@ -57,14 +59,32 @@ final class PrepareBatch implements Preparation {
         this.oldestTicket = oldestTicket;
     }
 
-    void run() {
+    /** Returns false if the batch was detached meanwhile. */
+    boolean run() {
         endNs = clockNs.getAsLong() + ApplyBatchSize.SLICE_NS;
+        running = true;
+        Throwable thrown = null;
         try {
             var unused = machine.lookup(this);
         } catch (Throwable e) { // it fails the proposals, not the thread
-            failure = e;
+            thrown = e;
         }
+        if (!running) {
+            return false;
+        }
+        running = false;
+        failure = thrown;
         reached = reached == 0 ? slots.size() : reached; // the next batch must not have the same proposals
+        return true;
+    }
+
+    boolean isRunning() {
+        return running;
+    }
+
+    /** Ends the batch after its current command. The lookup must not use the batch again. */
+    void detach() {
+        running = false;
     }
 
     @Override

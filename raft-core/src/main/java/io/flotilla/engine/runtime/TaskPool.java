@@ -6,11 +6,14 @@ import io.flotilla.replica.GroupWork;
 import io.flotilla.replica.LookupTask;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.EngineThreads;
+import io.flotilla.request.TaskThread;
+import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.snapshot.MeteredWork;
 import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.EngineAgent;
+import io.flotilla.statemachine.StateMachineKind;
 import java.lang.invoke.VarHandle;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -18,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import org.agrona.concurrent.ManyToManyConcurrentArrayQueue;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -30,6 +34,7 @@ import org.slf4j.LoggerFactory;
  * <p>{@link #checkForStuckTasks} detects a task that hangs, reports its owner as STUCK, and starts a replacement
  * thread, up to a limit. A replaced thread exits when its task returns. {@link #replaceBlockedThreads} does so much
  * sooner if other tasks are waiting, and {@link #replaceSlowThreads} for saves and restores that do not load the disk.
+ * A {@linkplain TaskThread#tryDetach detached} thread leaves the pool at once, and its caller limits their number.
  */
 public final class TaskPool {
     private static final Logger LOG = LoggerFactory.getLogger(TaskPool.class);
@@ -384,9 +389,13 @@ public final class TaskPool {
     }
 
     private synchronized boolean startReplacementThread() {
+        return replaced < maxReplaced && startExtraThread();
+    }
+
+    private synchronized boolean startExtraThread() {
         AgentRunner by = runner;
         AgentRunner.FailureListener listener = onFailure;
-        if (replaced == maxReplaced || stopped || by == null || listener == null) {
+        if (stopped || by == null || listener == null) {
             return false;
         }
         replaced++;
@@ -394,19 +403,25 @@ public final class TaskPool {
         List<ApplyWorker> all = new ArrayList<>(List.of(workers));
         all.add(fresh);
         workers = all.toArray(new ApplyWorker[0]);
-        fresh.running = by.start(fresh, listener);
+        try {
+            fresh.running = by.start(fresh, listener);
+        } catch (OutOfMemoryError e) { // the operating system has no thread left
+            removeWorker(fresh);
+            throw e;
+        }
         return true;
     }
 
     private synchronized void removeWorker(ApplyWorker worker) {
-        replaced--;
         List<ApplyWorker> all = new ArrayList<>(List.of(workers));
-        all.remove(worker);
-        workers = all.toArray(new ApplyWorker[0]);
+        if (all.remove(worker)) {
+            replaced--;
+            workers = all.toArray(new ApplyWorker[0]);
+        }
     }
 
     /** Runs user code. */
-    private final class ApplyWorker implements EngineAgent {
+    private final class ApplyWorker implements EngineAgent, TaskThread {
         private static final int TASKS_PER_ITERATION = 64;
 
         private final int number;
@@ -437,6 +452,7 @@ public final class TaskPool {
         @Override
         public int doWork() {
             EngineThreads.markCurrentThread();
+            EngineThreads.setTaskThread(this);
             try {
                 return runIteration();
             } catch (Throwable e) {
@@ -445,6 +461,7 @@ public final class TaskPool {
                 }
                 throw e;
             } finally {
+                EngineThreads.setTaskThread(null);
                 EngineThreads.unmarkCurrentThread();
             }
         }
@@ -500,6 +517,35 @@ public final class TaskPool {
                 done++;
             }
             return done;
+        }
+
+        @Override
+        public @Nullable BooleanSupplier tryDetach(Runnable beforeHandOver) {
+            if (!(current instanceof GroupWork work) || !work.canDetach()) {
+                return null;
+            }
+            ReplicaMachine machine = work.handle().machine();
+            if (machine.kind() == StateMachineKind.IN_MEMORY || !tryLeavePool(work)) { // such a lookup holds a lock
+                return null;
+            }
+            beforeHandOver.run();
+            if (work.detach()) {
+                var unused = offer(work); // if the queue is full, the step worker moves the remaining reads
+            }
+            resubmit(takeDeferred());
+            return machine::isStopping;
+        }
+
+        private boolean tryLeavePool(Runnable work) {
+            synchronized (TaskPool.this) {
+                if (!retired && !startExtraThread()) {
+                    return false;
+                }
+                retired = true;
+                removeWorker(this);
+                publishReturn(work);
+                return true;
+            }
         }
 
         private void retire() {

@@ -19,8 +19,21 @@ public record ApplyWork(ApplyTask task, Inbox owner) implements GroupWork {
 
     @Override
     public void run() {
-        task.run();
+        if (task.run()) {
+            owner.post(new WorkerEvent.Applied(task));
+        }
+    }
+
+    @Override
+    public boolean canDetach() {
+        return task.isPreparing();
+    }
+
+    @Override
+    public boolean detach() {
+        task.detach();
         owner.post(new WorkerEvent.Applied(task));
+        return false;
     }
 
     @Override
