@@ -30,6 +30,7 @@ public final class OrderedScan {
     /** The most entries that one scan visits, including those of keys that the caller may not read. */
     static final int MAX_ENTRIES = 100_000;
 
+    private static final int ENTRIES_PER_READ = 256;
     private static final byte[] NOTHING = {};
 
     private final ReadView store;
@@ -95,18 +96,33 @@ public final class OrderedScan {
                 HiddenKeys.termEntry(table, query.find().term(), withSortKeys ? query.low() : prefixBound(query.low()));
         byte[] to = HiddenKeys.termEntry(
                 table, query.find().term(), withSortKeys ? query.high() : prefixBound(query.high()));
-        ReadView.Visitor visitor = (entry, empty) -> {
-            byte[] rest = HiddenKeys.positionOfTermEntry(entry);
-            stopped = !visit(withSortKeys ? rest : SortPositions.of(NOTHING, rest));
-            return !stopped;
-        };
-        if (stopped || Arrays.compareUnsigned(from, to) >= 0) {
-            return;
-        } else if (query.descending()) {
+        int limit = Math.min(query.find().limit() + 1, ENTRIES_PER_READ);
+        while (!stopped && Arrays.compareUnsigned(from, to) < 0) {
+            List<byte[]> found = read(from, to, limit);
+            for (int i = 0; i < found.size() && !stopped; i++) {
+                byte[] rest = HiddenKeys.positionOfTermEntry(found.get(i));
+                stopped = !visit(withSortKeys ? rest : SortPositions.of(NOTHING, rest));
+            }
+            if (found.size() < limit) {
+                return;
+            }
+            byte[] last = found.get(limit - 1);
+            from = query.descending() ? from : Arrays.copyOf(last, last.length + 1);
+            to = query.descending() ? last : to;
+            limit = Math.min(2 * limit, ENTRIES_PER_READ);
+        }
+    }
+
+    /** No cursor may be open while the application runs, because a query that hangs loses its snapshot. */
+    private List<byte[]> read(byte[] from, byte[] to, int limit) {
+        List<byte[]> found = new ArrayList<>();
+        ReadView.Visitor visitor = (entry, empty) -> found.add(entry) && found.size() < limit;
+        if (query.descending()) {
             store.scanBackward(from, to, visitor);
         } else {
             store.scan(from, to, visitor);
         }
+        return found;
     }
 
     /** Turns a bound of positions into one of the prefixes of keys without a sort key. */
