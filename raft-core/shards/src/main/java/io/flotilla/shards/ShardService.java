@@ -44,7 +44,7 @@ import io.flotilla.shards.move.MapDriver;
 import io.flotilla.shards.move.SourceDriver;
 import io.flotilla.shards.move.StepSize;
 import io.flotilla.shards.recording.LeaderMachine;
-import io.flotilla.shards.recording.RunningCall;
+import io.flotilla.shards.recording.SlowCalls;
 import io.flotilla.shards.repair.Adoption;
 import io.flotilla.shards.repair.GroupUpgrade;
 import io.flotilla.shards.repair.Registration;
@@ -86,6 +86,7 @@ public final class ShardService implements AutoCloseable {
     private final Features features;
     private final Adoption adoption;
     private final SinkCalls sink;
+    private final SlowCalls slowCalls;
     private final EventRelay.@Nullable Undeliverable undeliverable;
     /** Checks the payloads of callers. */
     private final PartitionMachine checker;
@@ -134,6 +135,7 @@ public final class ShardService implements AutoCloseable {
         this.buildVersion = settings.version;
         this.scheduler = settings.scheduler;
         this.limits = settings.limits;
+        this.slowCalls = new SlowCalls(scheduler);
         RocksDbStores disk = settings.disk;
         this.storeMeters = disk == null ? none -> {} : disk::register;
         this.gauge = disk == null
@@ -331,6 +333,7 @@ public final class ShardService implements AutoCloseable {
 
     void register(Meters meters) {
         health.register(meters);
+        meters.gauge("flotilla.shards.slow.handlers", "Threads that slow handlers hold", slowCalls::threadCount);
         storeMeters.accept(meters);
     }
 
@@ -431,7 +434,7 @@ public final class ShardService implements AutoCloseable {
                 new LeaderClock(group, scheduler, this::host, limits.step()),
                 new RefusedIds(group, scheduler, this::host, limits.step()),
                 new LargeKeys(group, scheduler, this::host, limits),
-                new RunningCall(scheduler::nowMs),
+                slowCalls,
                 new AtomicReference<>(""));
         return new ShardMachine.Context(
                 group,

@@ -208,7 +208,7 @@ class EntityFaultsTest extends ShardFaults {
         cluster.await(jobs.call("other", new Job.Count(0)));
         inHandler = () -> cluster.work(20_000);
         var unused = jobs.withTimeout(Duration.ofSeconds(1)).call("endless", new Job.Count(0));
-        cluster.stage.runFor(10_000);
+        cluster.stage.runFor(11_000);
 
         assertThat(problems()).contains("a command of key \"job/endless\" has run for");
 

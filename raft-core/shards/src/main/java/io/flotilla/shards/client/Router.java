@@ -385,7 +385,9 @@ public final class Router implements Sender {
             if (failure != null) {
                 onFailure(group, Failures.cause(failure));
             } else if (Envelope.isRefusal(data)) {
-                await(group, "it is in transit, or its group waits for a reconciliation or an upgrade");
+                await(
+                        group,
+                        "it is in transit, or waits for a slow handler, or its group waits for a reconciliation or an upgrade");
             } else {
                 try {
                     Threads.complete(result, new Result(value, Envelope.open(data)));

@@ -139,11 +139,13 @@ public final class ShardHealth {
         shards.forEach((group, all) -> Stream.of(
                         all.adoption().obstacleFor(STALLED_MS),
                         all.otherApplication().get(),
-                        all.runningCall().problem(),
                         all.events().problem(),
                         all.messages().problem())
                 .filter(line -> !line.isEmpty())
                 .forEach(line -> lines.add("group " + group + ": " + line)));
+        shards.values().stream() // all groups of a server share one instance
+                .findFirst()
+                .ifPresent(all -> lines.addAll(all.slowCalls().problems()));
         return lines;
     }
 

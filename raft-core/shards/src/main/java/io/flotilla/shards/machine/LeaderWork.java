@@ -1,10 +1,11 @@
 package io.flotilla.shards.machine;
 
+import io.flotilla.shards.ShardScheduler;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.Wire;
 import io.flotilla.shards.partition.MeasuredWrites;
 import io.flotilla.shards.partition.ParkedMessages;
-import io.flotilla.shards.recording.RunningCall;
+import io.flotilla.shards.recording.SlowCalls;
 import java.util.List;
 
 /** The background work of a group's leader, as its state machine sees it. No method blocks. */
@@ -52,9 +53,12 @@ public interface LeaderWork extends MeasuredWrites.Listener {
     }
 
     /** Called once. */
-    default RunningCall runningCall() {
-        return new RunningCall(() -> 0);
+    default SlowCalls slowCalls() {
+        return new SlowCalls(ShardScheduler.SYSTEM);
     }
+
+    /** A slow timer has ended an entry early, so further timers may be due. */
+    default void onSlowTimer() {}
 
     /**
      * The leader has refused an {@code Opcode.EXTENDED} for lack of disk space, in format 3. The reader is positioned

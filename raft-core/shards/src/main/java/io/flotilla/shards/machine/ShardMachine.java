@@ -34,6 +34,7 @@ import io.flotilla.shards.partition.Inbox;
 import io.flotilla.shards.partition.Inspection;
 import io.flotilla.shards.partition.KeyScans;
 import io.flotilla.shards.partition.MeasuredWrites;
+import io.flotilla.shards.partition.MustWait;
 import io.flotilla.shards.partition.OrderedScan;
 import io.flotilla.shards.partition.Outbox;
 import io.flotilla.shards.partition.OutsideLimits;
@@ -49,6 +50,7 @@ import io.flotilla.shards.partition.Scope;
 import io.flotilla.shards.recording.LeaderMachine;
 import io.flotilla.shards.recording.Preparer;
 import io.flotilla.shards.recording.QueryRunner;
+import io.flotilla.shards.recording.SlowCalls;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.CommandFailedException;
 import io.flotilla.statemachine.LeaderAware;
@@ -148,11 +150,13 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
                 context.group, context.roundingMs, context.heapBytesPerCall, context.work::onClockUse);
         this.deadlines = new Deadlines(application, calls, key -> requireNoOlderMember(key, 3));
         this.parked = context.work.parkedMessages();
+        SlowCalls slowCalls = context.work.slowCalls();
         this.preparer = application instanceof LeaderMachine recorded
-                ? new Preparer(context.group, recorded, calls, context.work.runningCall(), context.wallClockMs)
+                ? new Preparer(
+                        context.group, recorded, calls, slowCalls, context.work::onSlowTimer, context.wallClockMs)
                 : null;
         this.queries = application instanceof LeaderMachine recorded
-                ? new QueryRunner(context.group, recorded, calls)
+                ? new QueryRunner(context.group, recorded, calls, slowCalls)
                 : (query, partition) -> calls.lookUp(application, query, partition);
     }
 
@@ -342,6 +346,8 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
             };
         } catch (Wire.Malformed e) {
             return Envelope.error(String.valueOf(e.getMessage()));
+        } catch (MustWait e) {
+            return Envelope.refusal(); // the router sends it again
         }
     }
 

@@ -13,6 +13,7 @@ import io.flotilla.shards.machine.LeaderTask;
 import io.flotilla.shards.partition.Outbox;
 import io.flotilla.shards.partition.ParkedMessages;
 import io.flotilla.shards.partition.Turns;
+import io.flotilla.shards.recording.LeaderMachine;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -50,6 +51,7 @@ public final class MessageRelay {
     private static final int PAGE_MESSAGES_BESIDE_TURNS = Outbox.MAX_PAGE_MESSAGES / 2;
 
     private static final long MIN_PAUSE_MS = 20;
+    private static final long SHORT_PAUSE_MS = 100;
     private static final long MAX_PAUSE_MS = 1_000;
     private static final long STALLED_MS = 10_000;
     private static final long NEVER = Long.MAX_VALUE;
@@ -320,6 +322,8 @@ public final class MessageRelay {
                 onTaken(channel, page, verdicts);
             } else if (verdicts.stream().anyMatch(Delivery.Verdict::hasFailed)) {
                 end(channel, page.nextCursor(), hasParked ? null : "too many messages fail in group " + to, true);
+            } else if (context.checker instanceof LeaderMachine) {
+                endWithShortPause(channel, page, "group " + to + " has changed, or a receiver's handler is slow");
             } else {
                 end(channel, page.nextCursor(), "group " + to + " has changed since it was last asked", true);
             }
@@ -373,6 +377,12 @@ public final class MessageRelay {
         }
         channel.cursor = next;
         channel.end(obstacle, nowMs);
+    }
+
+    /** The messages of other keys use the same channel, and must not wait long behind a slow receiver. */
+    private synchronized void endWithShortPause(Channel channel, Outbox.Page page, String obstacle) {
+        channel.pauseMs = Math.min(channel.pauseMs, SHORT_PAUSE_MS / 2);
+        end(channel, page.nextCursor(), obstacle, true);
     }
 
     /** A refusal does not wait, because the sender's application must learn of it. */

@@ -150,6 +150,14 @@ public final class CallWatch {
         }
     }
 
+    /** Records a call that has just ended, and for which only its own key has waited. */
+    public synchronized void endDetached(Kind kind, byte[] key, long startMs) {
+        long endMs = nowMs();
+        if (endMs - startMs > SLOW_MS) {
+            note(new Slow(kind.text(), key, endMs - startMs, endMs), "only that key of group ");
+        }
+    }
+
     synchronized void record(Kind kind, byte[] key, long startMs, long endMs) {
         endPeriodIfOver(startMs);
         KeyTimes times = period != null ? period : new KeyTimes(startMs);
@@ -159,7 +167,7 @@ public final class CallWatch {
             endPeriod(times, endMs);
         }
         if (endMs - startMs > SLOW_MS && kind != Kind.READ) { // other keys need not wait for a read
-            note(new Slow(kind.text(), key, endMs - startMs, endMs));
+            note(new Slow(kind.text(), key, endMs - startMs, endMs), "all keys of group ");
         }
     }
 
@@ -223,7 +231,7 @@ public final class CallWatch {
         LOG.warn("a timer of key {} is postponed: {}", RowKeys.describe(key), reason.getMessage());
     }
 
-    private void note(Slow slow) {
+    private void note(Slow slow, String waiting) {
         recent.removeIf(each -> Arrays.equals(each.key, slow.key));
         recent.add(slow);
         if (recent.size() > MAX_REMEMBERED) {
@@ -232,11 +240,11 @@ public final class CallWatch {
         if (slow.endMs >= nextLogMs) {
             nextLogMs = slow.endMs + LOG_EVERY_MS;
             LOG.warn(
-                    "a {} of key {} took {} ms, and all keys of group {} waited for it",
+                    "a {} of key {} took {} ms, and {} waited for it",
                     slow.what,
                     RowKeys.describe(slow.key),
                     slow.tookMs,
-                    group);
+                    waiting + group);
         }
     }
 }

@@ -87,9 +87,9 @@ public final class KeyScans {
                     out.flag(true).bytes(key).bytes(answer);
                     results++;
                 }
-            } catch (DamagedStateException e) {
+            } catch (DamagedStateException | MustWait e) {
                 throw e;
-            } catch (Exception | StackOverflowError e) {
+            } catch (Exception | StackOverflowError | OutOfMemoryError e) {
                 MatchPage.Failure failure = new MatchPage.Failure(key, Failures.shorten(e.toString()));
                 if (!query.reportsFailures()) {
                     throw new IllegalStateException(Failures.describeFailedKey(failure, "findReportingFailures"), e);

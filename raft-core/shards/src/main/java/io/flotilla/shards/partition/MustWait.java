@@ -4,7 +4,7 @@ package io.flotilla.shards.partition;
 public final class MustWait extends IllegalStateException {
     private static final long serialVersionUID = 1;
 
-    MustWait(String reason) {
+    public MustWait(String reason) {
         super(reason + "; this call is undone");
     }
 }

@@ -162,9 +162,9 @@ public final class OrderedScan {
         try {
             byte[] answer = page.lookUp(query.find(), new PartitionView(store, prefix), maxBytes);
             return answer == null ? null : new SearchAnswer.Hit(position, false, answer);
-        } catch (DamagedStateException e) {
+        } catch (DamagedStateException | MustWait e) {
             throw e;
-        } catch (Exception | StackOverflowError e) {
+        } catch (Exception | StackOverflowError | OutOfMemoryError e) {
             return new SearchAnswer.Hit(
                     position, true, Failures.shorten(e.toString()).getBytes(UTF_8));
         }

@@ -21,6 +21,16 @@ public class PartitionView implements PartitionReader {
         this.prefix = prefix;
     }
 
+    /** The store of the whole group. */
+    public final ReadView store() {
+        return store;
+    }
+
+    /** The same partition in another view of the store. */
+    public final PartitionView in(ReadView other) {
+        return new PartitionView(other, prefix);
+    }
+
     @Override
     public final byte[] key() {
         return RowKeys.routingKeyOf(prefix);

@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +26,8 @@ public final class RecordedTimers {
     private static final int MAX_DOUBLINGS = 20;
     /** Bounds the search for the failed timers that status shows. */
     private static final int MAX_SEARCHED = 2_000;
+    /** Bounds the timers of waiting keys that one search for due timers passes over. */
+    private static final int MAX_PASSED = 20_000;
 
     /** A timer that the leader has found due. An entry acts on it only while it has this deadline and this message. */
     @SuppressWarnings("ArrayRecordComponent") // instances are never compared
@@ -52,12 +55,24 @@ public final class RecordedTimers {
 
     /** The first timers of the group that are due at this time, in their order. */
     public static List<Due> due(ReadView store, long nowMs, int limit) {
+        return due(store, nowMs, limit, key -> false);
+    }
+
+    /** As {@link #due(ReadView, long, int)}, without the timers of keys that wait. */
+    public static List<Due> due(ReadView store, long nowMs, int limit, Predicate<byte[]> waits) {
         long fromMs = HiddenTotals.read(store).timersFromMs;
-        return fromMs > nowMs
-                ? List.of()
-                : store.scan(HiddenKeys.timerStart(fromMs), HiddenKeys.timerStart(nowMs + 1), limit).stream()
-                        .map(entry -> Due.of(store, HiddenKeys.rowOfDeadlineEntry(entry.key())))
-                        .toList();
+        if (fromMs > nowMs) {
+            return List.of();
+        }
+        List<byte[]> rows = new ArrayList<>();
+        int[] passed = {0};
+        store.scan(HiddenKeys.timerStart(fromMs), HiddenKeys.timerStart(nowMs + 1), (entry, empty) -> {
+            byte[] row = HiddenKeys.rowOfDeadlineEntry(entry);
+            return waits.test(HiddenKeys.routingKey(row))
+                    ? ++passed[0] < MAX_PASSED
+                    : rows.add(row) && rows.size() < limit;
+        });
+        return rows.stream().map(row -> Due.of(store, row)).toList();
     }
 
     /** Whether any key of the group has timers that wait behind a failed one. */

@@ -7,32 +7,89 @@ import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.partition.CallWatch;
 import io.flotilla.shards.partition.OutsideLimits;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
-/** Runs one call of the application, and turns whatever it returns or throws into a result. Not thread safe. */
+/** Runs the calls that change one group's keys, and turns whatever each returns or throws into a result. */
 final class CallRunner {
     /** Application code. It returns an answer. */
     @FunctionalInterface
     interface Call {
-        byte[] run() throws Exception;
+        byte[] run(Recorder partition) throws Exception;
     }
 
+    /** Unwinds a thread that its group has left behind. That thread must not touch the batch or the overlay. */
+    static final class Detached extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        Detached() {
+            super("the batch has ended without this call", null, false, false);
+        }
+    }
+
+    private final long group;
     private final CallWatch watch;
-    private final RunningCall running;
+    private final SlowCalls slowCalls;
+    private final FinishedCalls finished;
     private final FailureLog failures;
 
-    CallRunner(long group, CallWatch watch, RunningCall running) {
-        this.failures = new FailureLog(group, watch::nowMs);
+    CallRunner(long group, CallWatch watch, SlowCalls slowCalls, FinishedCalls finished) {
+        this.group = group;
         this.watch = watch;
-        this.running = running;
+        this.slowCalls = slowCalls;
+        this.finished = finished;
+        this.failures = new FailureLog(group, watch::nowMs);
     }
 
-    /** Returns the result in its envelope. Throws if the storage has failed. */
-    byte[] run(CallWatch.Kind kind, Recorder partition, Call call) {
-        long startMs = watch.nowMs();
-        running.begin(kind, partition.key(), startMs);
+    /**
+     * Returns the result in its envelope. Throws if the storage has failed.
+     *
+     * @param endBatch ends the batch without this call, on another thread; this method then throws {@link Detached}
+     */
+    byte[] run(FinishedCalls.Input input, Recorder partition, Call call, Runnable endBatch) {
+        RunningCall running =
+                new RunningCall(group, input.kind(), input.key(), watch.nowMs(), partition.view(), endBatch);
+        byte[] result = null;
+        RuntimeException storageFailure = null;
+        boolean isDetached;
+        try {
+            slowCalls.add(running);
+            result = runHandler(input.kind(), partition, call);
+        } catch (RuntimeException e) {
+            storageFailure = e;
+        } finally {
+            isDetached = running.end();
+            release(
+                    running,
+                    isDetached && result != null ? new FinishedCalls.Finished(input, partition, result) : null);
+        }
+        if (isDetached) {
+            throw new Detached();
+        } else if (storageFailure != null) {
+            throw storageFailure;
+        }
+        return Objects.requireNonNull(result);
+    }
+
+    /** The result is stored before the key is free, so that no other call comes between. */
+    private void release(RunningCall running, FinishedCalls.@Nullable Finished result) {
+        try {
+            if (result != null) {
+                finished.add(result);
+            }
+        } finally {
+            slowCalls.remove(running);
+        }
+        if (running.isDetached()) {
+            watch.endDetached(running.kind, running.key, running.startMs);
+        } else {
+            watch.end(running.kind, running.key, running.startMs);
+        }
+    }
+
+    private byte[] runHandler(CallWatch.Kind kind, Recorder partition, Call call) {
         HandlerThread thread = HandlerThread.enter(partition.key());
         try {
-            byte[] answer = call.run();
+            byte[] answer = call.run(partition);
             partition.count(answer.length);
             partition.close();
             return Objects.requireNonNull(Envelope.answer(answer));
@@ -41,8 +98,6 @@ final class CallRunner {
             return resultOf(kind, partition.key(), e);
         } finally {
             thread.leave();
-            running.end();
-            watch.end(kind, partition.key(), startMs);
         }
     }
 

@@ -12,6 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,12 +44,13 @@ final class DueTimers {
     private final Set<ByteBuffer> listed = new HashSet<>();
     private final Wire.Writer command;
 
-    DueTimers(ReadView store, Overlay overlay, long nowMs, int limit) {
+    /** @param waits whether a key waits for a slow handler, so that its timers are left out */
+    DueTimers(ReadView store, Overlay overlay, long nowMs, int limit, Predicate<byte[]> waits) {
         this.store = store;
         this.overlay = overlay;
         this.nowMs = nowMs;
         this.limit = limit;
-        this.rest = new ArrayDeque<>(RecordedTimers.due(store, nowMs, limit));
+        this.rest = new ArrayDeque<>(RecordedTimers.due(store, nowMs, limit, waits));
         this.hasQueues = !rest.isEmpty() && RecordedTimers.hasQueues(store);
         this.command = Opcode.FIRE.writer().number(limit);
     }

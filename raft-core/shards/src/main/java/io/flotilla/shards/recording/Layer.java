@@ -72,6 +72,12 @@ final class Layer {
         clearedBy = ticket;
     }
 
+    Layer copy() {
+        Layer copy = new Layer(prefix);
+        copy.addAll(this);
+        return copy;
+    }
+
     /** Adds the writes of a later call. */
     void addAll(Layer later) {
         if (later.isCleared()) {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class Overlay {
     private static final class Generation {
         final ByteBuffer key;
-        final Layer rows;
+        Layer rows;
         int pending;
 
         Generation(ByteBuffer key, Layer rows) {
@@ -73,6 +73,14 @@ final class Overlay {
         while (!pending.isEmpty() && pending.element().ticket < ticket) {
             Generation lost = pending.remove().generation;
             byKey.remove(lost.key, lost);
+        }
+    }
+
+    /** Leaves the layer that {@link #of} has returned to a detached call, and continues with a copy. */
+    void freeze(byte[] key) {
+        Generation generation = byKey.get(ByteBuffer.wrap(key));
+        if (generation != null) {
+            generation.rows = generation.rows.copy();
         }
     }
 

@@ -17,17 +17,22 @@ import io.flotilla.shards.partition.Outbox;
 import io.flotilla.shards.partition.RecordedTimers;
 import io.flotilla.shards.partition.RequestIds;
 import io.flotilla.shards.partition.StoredMessage;
+import io.flotilla.shards.recording.FinishedCalls.Input;
 import io.flotilla.statemachine.managed.Preparation;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * Prepares the commands of one group while its replica leads: runs the application for each command, message, returned
  * message and timer, and puts the recordings in their place. It leaves out the calls that applying would not reach, so
  * that they do not invalidate the {@link Overlay}. Only the apply task uses it.
+ *
+ * <p>If a handler is slow, {@link SlowCalls} ends the batch in the task's place. The entry then has no recording for
+ * that call, so the call waits and is prepared again, until {@link FinishedCalls} has its result.
  */
 public final class Preparer {
     /** The most timers of one entry. */
@@ -42,15 +47,22 @@ public final class Preparer {
     private final LongSupplier wallClockMs;
     private final Overlay overlay = new Overlay();
     private final SlowFailures slowFailures;
+    private final SlowCalls slowCalls;
+    private final FinishedCalls finished;
+    private final Runnable onSlowTimer;
     private long term;
     private long lastTicket;
 
+    /** @param onSlowTimer is called when a slow timer has ended an entry, so that further timers may be due */
     public Preparer(
-            long group, LeaderMachine application, CallWatch watch, RunningCall running, LongSupplier wallClockMs) {
+            long group, LeaderMachine application, CallWatch watch, SlowCalls slowCalls, Runnable onSlowTimer, LongSupplier wallClockMs) {
         this.group = group;
         this.application = application;
         this.watch = watch;
-        this.runner = new CallRunner(group, watch, running);
+        this.slowCalls = slowCalls;
+        this.finished = new FinishedCalls(slowCalls);
+        this.onSlowTimer = onSlowTimer;
+        this.runner = new CallRunner(group, watch, slowCalls, finished);
         this.wallClockMs = wallClockMs;
         this.slowFailures = new SlowFailures(watch::nowMs);
     }
@@ -121,16 +133,18 @@ public final class Preparer {
             }
             byte[] idRow = header.requestId().length == 0 ? null : RequestIds.rowOf(header, hash);
             boolean isRepetition = idRow != null && isUsed(header.key(), idRow);
-            EntryDraft draft = newDraft(batch.command().remaining() - payload.length + 1L);
-            Recorder partition = newRecorder(header.key(), hash);
-            byte[] digest = idRow == null ? NOTHING : RequestIds.digestOf(application.canonicalForm(payload));
-            byte[] result = isRepetition
-                    ? NOTHING
-                    : runner.run(CallWatch.Kind.COMMAND, partition, () -> application.call(payload, partition));
-            draft.add(partition, partition.finish(digest, result), Envelope.isFinal(result) ? idRow : null);
             byte[] envelope = new byte[batch.command().remaining() - payload.length];
             batch.command().get(envelope);
-            draft.replace(batch, envelope, firstTicket, watch.nowMs());
+            Draft draft = new Draft(envelope.length + 1L, () -> envelope);
+            byte[] digest = idRow == null ? NOTHING : RequestIds.digestOf(application.canonicalForm(payload));
+            Recorder partition = newRecorder(header.key(), hash);
+            if (isRepetition) {
+                draft.entry.add(partition, partition.finish(digest, NOTHING), null);
+            } else {
+                Input input = new Input(term, CallWatch.Kind.COMMAND, header.key(), idRow, payload);
+                draft.record(input, partition, digest, own -> application.call(payload, own));
+            }
+            draft.end();
         }
 
         private void delivery(Delivery attempt) {
@@ -139,27 +153,28 @@ public final class Preparer {
                 return;
             }
             byte[] stripped = attempt.withoutPayloads().encode();
-            EntryDraft draft = newDraft((long) stripped.length + attempt.items().size());
+            Draft draft = new Draft((long) stripped.length + attempt.items().size(), () -> stripped);
             Set<ByteBuffer> waitingPairs = new HashSet<>();
             for (Delivery.Item item : attempt.items()) {
                 long hash = item.kind() == Delivery.Kind.MESSAGE ? RowKeys.hash(item.to()) : -1;
                 byte[] receipt = hash < 0 || !state.owns(hash) ? null : Inbox.receiptOf(item, hash);
                 if (receipt == null
-                        || !draft.hasRoom(watch.nowMs())
+                        || !draft.hasRoom()
                         || isUsed(item.to(), receipt)
                         || (!waitingPairs.isEmpty() && waitingPairs.contains(Inbox.pairOf(item)))) {
-                    draft.skip();
+                    draft.entry.skip();
                     continue;
                 }
                 Recorder partition = newRecorder(item.to(), hash);
-                if (!record(draft, CallWatch.Kind.MESSAGE, partition, receipt, () -> {
-                    application.receive(item.payload(), partition);
+                Input input = new Input(term, CallWatch.Kind.MESSAGE, item.to(), receipt, item.payload());
+                if (!draft.record(input, partition, NOTHING, own -> {
+                    application.receive(item.payload(), own);
                     return NOTHING;
                 })) {
                     waitingPairs.add(Inbox.pairOf(item));
                 }
             }
-            draft.replace(batch, stripped, firstTicket, watch.nowMs());
+            draft.end();
         }
 
         private void settlements(List<Settlement> all) {
@@ -167,56 +182,52 @@ public final class Preparer {
                 return;
             }
             byte[] command = Settlement.encode(all);
-            EntryDraft draft = newDraft((long) command.length + all.size());
+            Draft draft = new Draft((long) command.length + all.size(), () -> command);
             for (Settlement each : all) {
                 byte[] row = each.row();
-                byte[] value = each.refusal().isEmpty() || each.released() || !draft.hasRoom(watch.nowMs())
+                byte[] value = each.refusal().isEmpty() || each.released() || !draft.hasRoom()
                         ? null
                         : Outbox.valueOf(each, store, state);
                 if (value == null || overlay.concerns(HiddenKeys.routingKey(row), row)) {
-                    draft.skip();
+                    draft.entry.skip();
                     continue;
                 }
                 StoredMessage message = StoredMessage.decode(value);
                 Recorder partition = newRecorder(HiddenKeys.routingKey(row), RowKeys.hashOf(row));
-                record(draft, CallWatch.Kind.MESSAGE, partition, row, () -> {
+                Input input = new Input(term, CallWatch.Kind.MESSAGE, partition.key(), row, value);
+                draft.record(input, partition, NOTHING, own -> {
                     application.takeBack(
-                            message.payload(), message.to(), Envelope.rejectionOf(each.refusal()), partition);
+                            message.payload(), message.to(), Envelope.rejectionOf(each.refusal()), own);
                     return NOTHING;
                 });
             }
-            draft.replace(batch, command, firstTicket, watch.nowMs());
+            draft.end();
         }
 
         private void timers(int limit) {
-            DueTimers due = new DueTimers(store, overlay, batch.timeMs(), limit);
-            EntryDraft draft = newDraft(DueTimers.maxCommandBytes(limit));
-            for (DueTimers.Step step = due.next(); step != null && draft.hasRoom(watch.nowMs()); step = due.next()) {
+            DueTimers due = new DueTimers(store, overlay, batch.timeMs(), limit, this::isWaiting);
+            Draft draft = new Draft(DueTimers.maxCommandBytes(limit), due::command);
+            for (DueTimers.Step step = due.next(); step != null && draft.hasRoom(); step = due.next()) {
                 RecordedTimers.Due timer = step.timer();
                 due.list(timer);
                 if (!step.runs()) {
-                    draft.skip();
+                    draft.entry.skip();
                     continue;
                 }
                 Recorder partition = newRecorder(timer.key(), RowKeys.hashOf(timer.row()));
-                if (!record(draft, CallWatch.Kind.TIMER, partition, timer.row(), () -> {
-                    application.fire(timer.message(), partition);
+                Input input = new Input(term, CallWatch.Kind.TIMER, timer.key(), timer.row(), timer.message());
+                if (!draft.record(input, partition, NOTHING, own -> {
+                    application.fire(timer.message(), own);
                     return NOTHING;
                 })) {
                     due.onFailed(timer);
                 }
             }
-            draft.replace(batch, due.command(), firstTicket, watch.nowMs());
+            draft.end();
         }
 
-        /** Returns whether the entry has the call, with a final result. */
-        private boolean record(
-                EntryDraft draft, CallWatch.Kind kind, Recorder partition, byte[] hiddenRow, CallRunner.Call call) {
-            byte[] result = kind == CallWatch.Kind.MESSAGE
-                    ? slowFailures.resultOf(hiddenRow, () -> runner.run(kind, partition, call))
-                    : runner.run(kind, partition, call);
-            boolean isFinal = Envelope.isFinal(result);
-            return draft.add(partition, partition.finish(NOTHING, result), isFinal ? hiddenRow : null) && isFinal;
+        private boolean isWaiting(byte[] key) {
+            return slowCalls.turnOf(key, false) instanceof SlowCalls.Turn.Waits && finished.of(key, term) == null;
         }
 
         /** Whether a request id or a receipt is stored or pending. */
@@ -224,12 +235,62 @@ public final class Preparer {
             return overlay.concerns(key, hiddenRow) || store.get(hiddenRow) != null;
         }
 
-        private EntryDraft newDraft(long otherBytes) {
-            return new EntryDraft(overlay, otherBytes, watch.nowMs());
-        }
-
         private Recorder newRecorder(byte[] key, long hash) {
             return new Recorder(store, overlay.of(key), key, hash, ++lastTicket, wallClockMs.getAsLong());
+        }
+
+        /** The entry that replaces the command. Items that it lacks at its end have no recording, and so wait. */
+        private final class Draft {
+            final EntryDraft entry;
+            private final Supplier<byte[]> command;
+
+            Draft(long otherBytes, Supplier<byte[]> command) {
+                this.entry = new EntryDraft(overlay, otherBytes, watch.nowMs());
+                this.command = command;
+            }
+
+            boolean hasRoom() {
+                return entry.hasRoom(watch.nowMs());
+            }
+
+            /** Adds one item. Returns whether the entry has the call, with a final result. */
+            boolean record(Input input, Recorder partition, byte[] digest, CallRunner.Call call) {
+                // In this order, because a call stores its result before it frees its key.
+                SlowCalls.Turn turn = slowCalls.turnOf(input.key(), false);
+                FinishedCalls.Finished earlier = finished.of(input.key(), term);
+                if (earlier != null && earlier.input().isSame(input)) {
+                    finished.remove(earlier);
+                    earlier.partition().takePlaceOf(partition);
+                    return add(input, earlier.partition(), digest, earlier.result());
+                } else if (earlier != null || turn instanceof SlowCalls.Turn.Waits) {
+                    entry.skip();
+                    return false;
+                } else if (turn instanceof SlowCalls.Turn.Fails hung) {
+                    return add(input, partition, digest, Envelope.failure(hung.reason()));
+                }
+                Supplier<byte[]> run = () -> runner.run(input, partition, call, () -> endWithout(input));
+                byte[] row = input.kind() == CallWatch.Kind.MESSAGE ? input.hiddenRow() : null;
+                return add(input, partition, digest, row == null ? run.get() : slowFailures.resultOf(row, run));
+            }
+
+            void end() {
+                entry.replace(batch, command.get(), firstTicket, watch.nowMs());
+            }
+
+            private boolean add(Input input, Recorder partition, byte[] digest, byte[] result) {
+                boolean isFinal = Envelope.isFinal(result);
+                return entry.add(partition, partition.finish(digest, result), isFinal ? input.hiddenRow() : null)
+                        && isFinal;
+            }
+
+            /** Runs on the watchdog's thread, while the task's thread is in the handler. */
+            private void endWithout(Input input) {
+                overlay.freeze(input.key());
+                end();
+                if (input.kind() == CallWatch.Kind.TIMER) {
+                    onSlowTimer.run();
+                }
+            }
         }
     }
 }

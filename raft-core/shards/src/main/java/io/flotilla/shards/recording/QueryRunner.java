@@ -2,29 +2,46 @@ package io.flotilla.shards.recording;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.shards.partition.CallWatch;
+import io.flotilla.shards.partition.MustWait;
 import io.flotilla.shards.partition.OutsideLimits;
 import io.flotilla.shards.partition.PartitionView;
 import io.flotilla.shards.partition.Queries;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the queries of one group's entities, and logs their bugs. Thread safe. */
+/**
+ * Runs the queries of one group's entities, and logs their bugs. While a query of a key is slow, the key's further
+ * queries throw {@link MustWait}, so that their callers repeat them. Thread safe.
+ */
 public final class QueryRunner implements Queries {
+    private final long group;
     private final LeaderMachine application;
     private final CallWatch watch;
+    private final SlowCalls slowCalls;
     private final FailureLog failures;
 
-    public QueryRunner(long group, LeaderMachine application, CallWatch watch) {
+    public QueryRunner(long group, LeaderMachine application, CallWatch watch, SlowCalls slowCalls) {
+        this.group = group;
         this.application = application;
         this.watch = watch;
+        this.slowCalls = slowCalls;
         this.failures = new FailureLog(group, watch::nowMs);
     }
 
     @Override
     public byte @Nullable [] lookUp(byte[] query, PartitionView partition) throws Exception {
         byte[] key = partition.key();
+        SlowCalls.Turn turn = slowCalls.turnOf(key, true);
+        if (turn instanceof SlowCalls.Turn.Waits) {
+            throw new MustWait("an earlier query of the key is slow");
+        } else if (turn instanceof SlowCalls.Turn.Fails hung) {
+            throw new IllegalStateException(hung.reason());
+        }
+        RevocableView view = new RevocableView(partition.store());
+        RunningCall running = new RunningCall(group, CallWatch.Kind.READ, key, watch.nowMs(), view, () -> {});
         HandlerThread thread = HandlerThread.enter(key);
         try {
-            return watch.lookUp(application, query, partition);
+            slowCalls.add(running);
+            return application.lookup(query, partition.in(view));
         } catch (FlotillaException.Rejected | FlotillaException.Unsupported | OutsideLimits e) {
             throw e;
         } catch (Exception | Error e) {
@@ -32,6 +49,11 @@ public final class QueryRunner implements Queries {
             throw e;
         } finally {
             thread.leave();
+            boolean isDetached = running.end();
+            slowCalls.remove(running);
+            if (!isDetached) {
+                watch.end(CallWatch.Kind.READ, key, running.startMs);
+            }
         }
     }
 }

@@ -37,16 +37,16 @@ public final class Recorder implements ReadView {
     private static final int RESERVED_FRAMES = 256;
     private static final byte[] NOTHING = {};
 
-    private final ReadView store;
+    private final RevocableView store;
     private final @Nullable Layer pending;
     private final byte[] key;
     private final long hash;
     private final byte[] prefix;
-    private final long ticket;
     private final long nowMs;
     // Each read and change is added in one step, so that a stack overflow leaves both lists consistent.
     private final List<RecordedReads.Read> reads = new ArrayList<>(2);
     private final List<byte[]> changes = new ArrayList<>();
+    private long ticket;
     private Layer writes;
     private @Nullable Thread owner = Thread.currentThread();
     private @Nullable RuntimeException storageFailure;
@@ -55,7 +55,7 @@ public final class Recorder implements ReadView {
 
     /** @param pending the writes of the key's earlier recordings */
     Recorder(ReadView store, @Nullable Layer pending, byte[] key, long hash, long ticket, long nowMs) {
-        this.store = store;
+        this.store = new RevocableView(store);
         this.pending = pending;
         this.key = key;
         this.hash = hash;
@@ -176,6 +176,15 @@ public final class Recorder implements ReadView {
     public void send(byte[] to, byte[] message) {
         CallLimits.checkMessage(to, message);
         add(Recording.Change.SEND.writer().key(to).bytes(message));
+    }
+
+    RevocableView view() {
+        return store;
+    }
+
+    /** Gives a closed call the ticket of a later attempt, because tickets must rise in the order of the log. */
+    void takePlaceOf(Recorder attempt) {
+        ticket = attempt.ticket;
     }
 
     /** Throws unless an answer of this size still fits into the recording. */

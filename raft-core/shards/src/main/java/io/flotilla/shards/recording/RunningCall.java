@@ -1,40 +1,86 @@
 package io.flotilla.shards.recording;
 
+import io.flotilla.request.EngineThreads;
+import io.flotilla.request.TaskThread;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.partition.CallWatch;
-import java.util.function.LongSupplier;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The call that a group's leader is running, so that status can name a key that hangs. Thread safe. */
-public final class RunningCall {
-    private static final long HUNG_MS = 5_000;
+/**
+ * One run of a handler. Its lock decides between the handler's return and its detachment: the handler's thread cannot
+ * pass {@link #end} while the watchdog ends the batch in its place.
+ */
+final class RunningCall {
+    final long group;
+    final CallWatch.Kind kind;
+    final byte[] key;
+    final long startMs;
+    final RevocableView view;
+    final Thread thread = Thread.currentThread();
 
-    @SuppressWarnings("ArrayRecordComponent") // instances are never compared
-    private record Call(CallWatch.Kind kind, byte[] key, long startMs) {}
+    // Only the watchdog uses these.
+    int checks;
+    long firstHeapBytes;
+    boolean loggedHeap;
+    boolean loggedHung;
+    boolean revoking;
 
-    private final LongSupplier clockMs;
-    private volatile @Nullable Call running;
+    private final @Nullable TaskThread taskThread = EngineThreads.taskThread();
+    private final Runnable endBatch;
+    private boolean ended;
+    /** Null unless the call is detached. */
+    private volatile @Nullable BooleanSupplier stateIsStopping;
 
-    public RunningCall(LongSupplier clockMs) {
-        this.clockMs = clockMs;
+    /** @param endBatch runs on the watchdog's thread if the call is detached */
+    RunningCall(long group, CallWatch.Kind kind, byte[] key, long startMs, RevocableView view, Runnable endBatch) {
+        this.group = group;
+        this.kind = kind;
+        this.key = key;
+        this.startMs = startMs;
+        this.view = view;
+        this.endBatch = endBatch;
     }
 
-    /** Describes a call that has not returned for seconds; empty if there is none. */
-    public String problem() {
-        Call call = running;
-        long ms = call == null ? 0 : clockMs.getAsLong() - call.startMs;
-        return call == null || ms < HUNG_MS
-                ? ""
-                : "a " + call.kind.text() + " of key " + RowKeys.describe(call.key) + " has run for " + ms / 1_000
-                        + " s, and all keys of the group wait; a thread dump shows where. Deploy a build that"
-                        + " fixes the handler, or throws for this key, and restart the servers";
+    boolean isQuery() {
+        return kind == CallWatch.Kind.READ;
     }
 
-    void begin(CallWatch.Kind kind, byte[] key, long startMs) {
-        running = new Call(kind, key, startMs);
+    /** False for a call that runs inline, as in a test without a host. */
+    boolean isOnPool() {
+        return taskThread != null;
     }
 
-    void end() {
-        running = null;
+    boolean isDetached() {
+        return stateIsStopping != null;
+    }
+
+    boolean isStateStopping() {
+        BooleanSupplier stopping = stateIsStopping;
+        return stopping != null && stopping.getAsBoolean();
+    }
+
+    /** @param holdKey runs before the group continues, and only if the call is detached */
+    synchronized void tryDetach(Runnable holdKey) {
+        if (!ended && taskThread != null) {
+            stateIsStopping = taskThread.tryDetach(() -> {
+                endBatch.run();
+                holdKey.run();
+            });
+        }
+    }
+
+    /** Called when the handler has returned. Returns whether the call is detached, which cannot change afterwards. */
+    boolean end() {
+        synchronized (this) {
+            ended = true;
+        }
+        view.onCallEnded();
+        return isDetached();
+    }
+
+    String describe(long nowMs) {
+        return "a " + (isQuery() ? "query" : kind.text()) + " of key " + RowKeys.describe(key) + " has run for "
+                + (nowMs - startMs) / 1_000 + " s";
     }
 }

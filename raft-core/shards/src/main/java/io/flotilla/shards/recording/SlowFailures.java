@@ -9,7 +9,8 @@ import java.util.function.Supplier;
 
 /**
  * Remembers the messages whose handler was slow and has failed, and gives them that failure again for a while. The
- * sender may have stopped waiting, and so would repeat such a message without a pause. Not thread safe.
+ * sender may have stopped waiting, and so would repeat such a message without a pause. It sees only the calls
+ * that could not be detached. Not thread safe.
  */
 final class SlowFailures {
     private static final long SLOW_MS = 1_000;
