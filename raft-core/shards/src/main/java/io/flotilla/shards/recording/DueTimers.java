@@ -12,7 +12,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,13 +43,13 @@ final class DueTimers {
     private final Set<ByteBuffer> listed = new HashSet<>();
     private final Wire.Writer command;
 
-    /** @param waits whether a key waits for a slow handler, so that its timers are left out */
-    DueTimers(ReadView store, Overlay overlay, long nowMs, int limit, Predicate<byte[]> waits) {
+    /** @param due has the timers of each key in their order */
+    DueTimers(ReadView store, Overlay overlay, long nowMs, int limit, List<RecordedTimers.Due> due) {
         this.store = store;
         this.overlay = overlay;
         this.nowMs = nowMs;
         this.limit = limit;
-        this.rest = new ArrayDeque<>(RecordedTimers.due(store, nowMs, limit, waits));
+        this.rest = new ArrayDeque<>(due);
         this.hasQueues = !rest.isEmpty() && RecordedTimers.hasQueues(store);
         this.command = Opcode.FIRE.writer().number(limit);
     }

@@ -49,18 +49,25 @@ public final class Preparer {
     private final SlowFailures slowFailures;
     private final SlowCalls slowCalls;
     private final FinishedCalls finished;
+    private final TimerOrder timerOrder;
     private final Runnable onSlowTimer;
     private long term;
     private long lastTicket;
 
     /** @param onSlowTimer is called when a slow timer has ended an entry, so that further timers may be due */
     public Preparer(
-            long group, LeaderMachine application, CallWatch watch, SlowCalls slowCalls, Runnable onSlowTimer, LongSupplier wallClockMs) {
+            long group,
+            LeaderMachine application,
+            CallWatch watch,
+            SlowCalls slowCalls,
+            Runnable onSlowTimer,
+            LongSupplier wallClockMs) {
         this.group = group;
         this.application = application;
         this.watch = watch;
         this.slowCalls = slowCalls;
         this.finished = new FinishedCalls(slowCalls);
+        this.timerOrder = new TimerOrder(slowCalls, finished);
         this.onSlowTimer = onSlowTimer;
         this.runner = new CallRunner(group, watch, slowCalls, finished);
         this.wallClockMs = wallClockMs;
@@ -196,8 +203,7 @@ public final class Preparer {
                 Recorder partition = newRecorder(HiddenKeys.routingKey(row), RowKeys.hashOf(row));
                 Input input = new Input(term, CallWatch.Kind.MESSAGE, partition.key(), row, value);
                 draft.record(input, partition, NOTHING, own -> {
-                    application.takeBack(
-                            message.payload(), message.to(), Envelope.rejectionOf(each.refusal()), own);
+                    application.takeBack(message.payload(), message.to(), Envelope.rejectionOf(each.refusal()), own);
                     return NOTHING;
                 });
             }
@@ -205,7 +211,9 @@ public final class Preparer {
         }
 
         private void timers(int limit) {
-            DueTimers due = new DueTimers(store, overlay, batch.timeMs(), limit, this::isWaiting);
+            long nowMs = batch.timeMs();
+            List<RecordedTimers.Due> found = RecordedTimers.due(store, nowMs, limit, this::isWaiting);
+            DueTimers due = new DueTimers(store, overlay, nowMs, limit, timerOrder.arrange(found, term));
             Draft draft = new Draft(DueTimers.maxCommandBytes(limit), due::command);
             for (DueTimers.Step step = due.next(); step != null && draft.hasRoom(); step = due.next()) {
                 RecordedTimers.Due timer = step.timer();
@@ -223,6 +231,7 @@ public final class Preparer {
                     due.onFailed(timer);
                 }
             }
+            timerOrder.onEntry(false);
             draft.end();
         }
 
@@ -288,6 +297,7 @@ public final class Preparer {
                 overlay.freeze(input.key());
                 end();
                 if (input.kind() == CallWatch.Kind.TIMER) {
+                    timerOrder.onEntry(true);
                     onSlowTimer.run();
                 }
             }

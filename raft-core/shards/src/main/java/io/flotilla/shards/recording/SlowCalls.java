@@ -111,6 +111,10 @@ public final class SlowCalls {
         return nowMs - oldest.startMs < HUNG_MS ? Turn.WAITS : new Turn.Fails(describeHung(oldest, nowMs));
     }
 
+    boolean hadSlowChange(byte[] key) {
+        return wasSlow(new Slot(ByteBuffer.wrap(key), false));
+    }
+
     /** {@link #remove} must follow in a {@code finally} block. */
     void add(RunningCall call) {
         if (call.isOnPool()) {
