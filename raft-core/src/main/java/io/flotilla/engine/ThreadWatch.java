@@ -3,6 +3,7 @@ package io.flotilla.engine;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.engine.worker.WorkerEvent;
+import io.flotilla.request.OutOfMemoryExit;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.EngineAgent;
 import java.util.List;
@@ -49,6 +50,7 @@ final class ThreadWatch implements EngineAgent, AgentRunner.FailureListener {
         this.fenced = new boolean[workers.size()];
         this.answered = new boolean[workers.size()];
         threadEnded.setStackTrace(new StackTraceElement[0]); // it would point to the start of the host
+        OutOfMemoryExit.load();
     }
 
     /**
@@ -69,6 +71,7 @@ final class ThreadWatch implements EngineAgent, AgentRunner.FailureListener {
     /** Allocates nothing before the host counts as failed. */
     @Override
     public void onFailure(EngineAgent agent, Throwable thrown) {
+        OutOfMemoryExit.check(thrown);
         if (cause == null) {
             failedAgent = agent;
             cause = thrown;
@@ -107,6 +110,7 @@ final class ThreadWatch implements EngineAgent, AgentRunner.FailureListener {
             findEndedThreads();
             disableHost();
         } catch (Throwable e) {
+            OutOfMemoryExit.check(e);
             // The heap may still be full, so even logging could fail. The next poll continues.
         }
         return 0;
@@ -115,11 +119,13 @@ final class ThreadWatch implements EngineAgent, AgentRunner.FailureListener {
     private void findEndedThreads() {
         for (int i = 0; i < workers.size(); i++) {
             if (!workers.get(i).hasEnded() && runs.get(i).hasEnded()) {
+                OutOfMemoryExit.exitIfEnabled();
                 onFailure(workers.get(i), threadEnded);
             }
         }
         String network = cause == null ? context.transport().failure() : null;
         if (network != null) {
+            OutOfMemoryExit.exitIfEnabled();
             description = network;
             cause = threadEnded;
         }

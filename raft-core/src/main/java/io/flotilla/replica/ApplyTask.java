@@ -8,6 +8,7 @@ import io.flotilla.model.CorruptBlockException;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.request.HeldWakes;
 import io.flotilla.request.Measurements;
+import io.flotilla.request.OutOfMemoryExit;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ProposalBatch;
 import io.flotilla.rsm.ReplicaMachine;
@@ -152,6 +153,7 @@ public final class ApplyTask implements ReplicaMachine.Results {
                 metrics.record(HostMetrics.Sample.APPLY_ENTRIES, high - low);
             }
         } catch (Throwable e) { // an exception in user code fails the replica, not the thread
+            OutOfMemoryExit.check(e);
             failure = e;
         } finally {
             afterResults();

@@ -2,6 +2,7 @@ package io.flotilla.replica;
 
 import io.flotilla.config.Limits;
 import io.flotilla.model.EntryKind;
+import io.flotilla.request.OutOfMemoryExit;
 import io.flotilla.request.Proposal;
 import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.statemachine.managed.Preparation;
@@ -73,6 +74,7 @@ final class PrepareBatch implements Preparation {
             return false;
         }
         running = false;
+        OutOfMemoryExit.check(thrown); // what a handler throws is a result, and does not arrive here
         failure = thrown;
         reached = reached == 0 ? slots.size() : reached; // the next batch must not have the same proposals
         return true;

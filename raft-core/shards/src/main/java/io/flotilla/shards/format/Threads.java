@@ -1,6 +1,7 @@
 package io.flotilla.shards.format;
 
 import io.flotilla.request.CallerFuture;
+import io.flotilla.request.OutOfMemoryExit;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -44,7 +45,17 @@ public final class Threads {
     private Threads() {}
 
     public static void schedule(long delayMs, Runnable task) {
-        var unused = TIMER.schedule(task, delayMs, TimeUnit.MILLISECONDS);
+        var unused = TIMER.schedule(() -> runOrExit(task), delayMs, TimeUnit.MILLISECONDS);
+    }
+
+    /** The executor would hide the error, and the work that the task continues would stop unnoticed. */
+    private static void runOrExit(Runnable task) {
+        try {
+            task.run();
+        } catch (OutOfMemoryError e) {
+            OutOfMemoryExit.check(e);
+            throw e;
+        }
     }
 
     /** Completes a future that a caller can see. The timer thread keeps all deadlines, so it runs no callback. */
