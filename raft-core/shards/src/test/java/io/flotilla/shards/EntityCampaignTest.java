@@ -45,6 +45,16 @@ class EntityCampaignTest {
                 seed -> new EntityRun(seed + 1, EntityMistake.NONE).onRocksDb(directory.resolve("seed" + seed)));
     }
 
+    @Test
+    void seedsWithSlowHandlersKeepTheInvariants(@TempDir Path directory) {
+        Map<String, Integer> reached =
+                run(ROCKSDB_SEEDS, seed -> EntityRun.withPauses(seed, directory.resolve("seed" + seed)));
+        assertThat(reached).containsKey("slow handler");
+        if (ROCKSDB_SEEDS >= 2) {
+            assertThat(reached).containsKeys("call of a hung key", "pause across an election", "pause across a move");
+        }
+    }
+
     /** The even seeds have a wrong overlay, which the mistakes about reads need. */
     @Tag("release")
     @ParameterizedTest

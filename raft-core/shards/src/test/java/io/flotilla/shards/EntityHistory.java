@@ -63,6 +63,11 @@ final class EntityHistory {
 
     private final Map<String, Long> floors = new TreeMap<>();
     private final List<Attempt> attempts = new ArrayList<>();
+    private final Set<String> hungAccounts = new TreeSet<>();
+
+    void onHang(String account) {
+        hungAccounts.add(account);
+    }
 
     EventSink sink() {
         return EmittedEvent.sink(event -> changes.computeIfAbsent(event.entityId(), any -> new TreeMap<>())
@@ -146,7 +151,12 @@ final class EntityHistory {
             } else if (attempt.answer != null) {
                 checkSeen(MoodyAccount.seen(attempt.answer), attempt.floor, history, SERIAL);
             }
-            if (attempt.failure instanceof FlotillaException.CallFailed failure) {
+            if (attempt.failure instanceof FlotillaException.CallFailed failure
+                    && String.valueOf(failure.getMessage()).contains(attempt.account + "\" has run for")) {
+                // No handler has run for this attempt, so it has seen no state.
+                assertThat(hungAccounts).as("only a hung key fails as one").contains(attempt.account);
+                count.accept("call of a hung key");
+            } else if (attempt.failure instanceof FlotillaException.CallFailed failure) {
                 checkSeen(String.valueOf(failure.getMessage()), attempt.floor, history, FAILURES);
                 count.accept("failed call");
             }

@@ -37,6 +37,7 @@ import org.agrona.IoUtil;
 /**
  * One seed for entities: {@link MoodyAccount}s under resizes, crashes, partitions, full disks, late entries, replica
  * moves, a lasting bug and its fix, a restore and a quorum repair. Every second seed has a {@link WrongOverlay}.
+ * With {@link #withPauses}, handlers also pause across these faults, and across other calls to their key.
  */
 final class EntityRun extends ShardFaults {
     static final String PIPELINED = "no call of a busy key waits";
@@ -44,6 +45,7 @@ final class EntityRun extends ShardFaults {
     static final String CONTAINED = "a bug harms only its own calls";
 
     private static final int ROUNDS = 14;
+    private static final long LONGEST_PAUSE_MS = 12_000;
     private static final List<String> ACCOUNTS =
             IntStream.range(0, 12).mapToObj(i -> "a" + i).toList();
 
@@ -54,6 +56,7 @@ final class EntityRun extends ShardFaults {
     final Map<String, Integer> reached = new TreeMap<>();
 
     private final long seed;
+    private final boolean pauses;
     private final SplittableRandom random;
     private final Stage stage;
     private final EntityHistory history = new EntityHistory();
@@ -67,8 +70,16 @@ final class EntityRun extends ShardFaults {
     private boolean loaded;
     private int calls;
     private int waitingEntries;
+    private int leaderChanges;
+    private int moveSteps;
+    private final Map<Long, Long> terms = new TreeMap<>();
 
     EntityRun(long seed, EntityMistake mistake) {
+        this(seed, mistake, false);
+    }
+
+    private EntityRun(long seed, EntityMistake mistake, boolean pauses) {
+        this.pauses = pauses;
         this.seed = seed;
         this.random = new SplittableRandom(seed);
         this.cluster = stageOf(seed, 1 + random.nextInt(3));
@@ -82,6 +93,11 @@ final class EntityRun extends ShardFaults {
             }
         };
         cluster.around = (group, command, store, update) -> {
+            if (pauses && Shards.isShard(group)) {
+                leaderChanges += command.term() > terms.getOrDefault(group, 0L) ? 1 : 0;
+                terms.merge(group, command.term(), Math::max);
+                moveSteps += command.copyBytes()[0] == Opcode.GIVE.code() ? 1 : 0;
+            }
             Result result = update.call();
             waitingEntries += Envelope.isRefusal(result.data()) ? 1 : 0;
             if (Shards.isShard(group) && command.index() % (inMemory ? 100 : 500) == 0) {
@@ -92,6 +108,11 @@ final class EntityRun extends ShardFaults {
             }
             return result;
         };
+    }
+
+    /** On RocksDB, because a state in memory is locked during a lookup, so that no call is detached. */
+    static EntityRun withPauses(long seed, Path directory) {
+        return new EntityRun(seed, EntityMistake.NONE, true).onRocksDb(directory);
     }
 
     EntityRun onRocksDb(Path directory) {
@@ -109,12 +130,14 @@ final class EntityRun extends ShardFaults {
             checkPipelining();
             overlay.percent = seed % 2 == 0 ? 3 : 0;
             mood.throwsPercent = 10;
+            mood.pause = pauses ? this::pauseSometimes : account -> {};
             startLoad();
             for (int round = 0; round < ROUNDS; round++) {
                 injectFault();
                 compareReplicas();
             }
             heal();
+            endPauses();
             deployBugAndFix();
             audit();
             if (inMemory) {
@@ -130,7 +153,7 @@ final class EntityRun extends ShardFaults {
     }
 
     private ShardStage stageOf(long stageSeed, int groups) {
-        ShardStage next = new ShardStage(stageSeed, groups);
+        ShardStage next = new ShardStage(stageSeed, groups, pauses);
         SplittableRandom draws = random.split();
         next.limits = new ShardLimits(2_000, 4 << 20, ShardStage.LIMITS.step(), 30_000, 30_000);
         next.machinesOf = id -> Entities.of(new MoodyAccount(draws, mood, HOSTS.indexOf(id) % 2))
@@ -153,6 +176,38 @@ final class EntityRun extends ShardFaults {
         }
         all.forEach(each -> assertThat(cluster.await(each)).isNull());
         assertThat(waitingEntries).as(PIPELINED).isZero();
+    }
+
+    /** Most pauses end while their callers wait. Some outlast the snapshot, so that the key counts as hung. */
+    private void pauseSometimes(String account) {
+        if (random.nextInt(25) > 0) {
+            return;
+        }
+        long ms = random.nextInt(15) == 0 ? LONGEST_PAUSE_MS : 20 + random.nextInt(1 << (6 + random.nextInt(7)));
+        long startMs = stage.nowMs();
+        int callsBefore = calls;
+        int changesBefore = leaderChanges;
+        int movesBefore = moveSteps;
+        if (ms == LONGEST_PAUSE_MS) {
+            history.onHang(account);
+        }
+        cluster.work(ms);
+        if (stage.nowMs() > startMs && calls > callsBefore) {
+            count(ms == LONGEST_PAUSE_MS ? "hung handler" : "slow handler");
+            if (leaderChanges > changesBefore) {
+                count("pause across an election");
+            }
+            if (moveSteps > movesBefore) {
+                count("pause across a move");
+            }
+        }
+    }
+
+    private void endPauses() {
+        if (pauses) {
+            mood.pause = account -> {};
+            stage.runFor(LONGEST_PAUSE_MS);
+        }
     }
 
     private void startLoad() {

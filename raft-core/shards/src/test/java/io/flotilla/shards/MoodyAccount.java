@@ -14,6 +14,7 @@ import io.flotilla.entities.View;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.Consumer;
 
 /**
  * The campaign's entity. It draws random numbers, throws at random, and charges a fee that differs between servers.
@@ -75,6 +76,8 @@ final class MoodyAccount extends Entity<MoodyAccount.State> {
         int throwsPercent;
         /** The account whose messages, returned messages and timers always throw; empty for none. */
         String brokenAccount = "";
+        /** Runs within each handler, and may take simulated time. */
+        Consumer<String> pause = account -> {};
     }
 
     private final SplittableRandom random;
@@ -126,6 +129,7 @@ final class MoodyAccount extends Entity<MoodyAccount.State> {
 
     State on(Retag retag, Context<State> account) {
         account.put(TAGS, retag.tag, new Tag(retag.call));
+        mood.pause.accept(account.id()); // before a read
         List<String> first = account.list(TAGS, null, LISTED_TAGS).stream()
                 .map(Rows.Row::key)
                 .toList();
@@ -165,7 +169,9 @@ final class MoodyAccount extends Entity<MoodyAccount.State> {
     }
 
     State on(Get get, View<State> account) {
-        return account.state();
+        State state = account.state();
+        mood.pause.accept(account.id());
+        return state;
     }
 
     private void requireUnbroken(Context<State> account) {
@@ -176,6 +182,7 @@ final class MoodyAccount extends Entity<MoodyAccount.State> {
 
     private State change(Context<State> account, Operation operation, String call, String other, long amount) {
         State before = account.state();
+        mood.pause.accept(account.id());
         long charged = operation == Operation.DEBIT ? fee : 0;
         State after = account.set(new State(
                 before.sequence + 1, random.nextLong(), before.balance + amount - charged, before.fees + charged));
