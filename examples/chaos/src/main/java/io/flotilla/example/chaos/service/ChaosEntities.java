@@ -11,6 +11,7 @@ import io.flotilla.entities.Query;
 import io.flotilla.entities.View;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +25,7 @@ final class ChaosEntities {
     private ChaosEntities() {}
 
     static Entities of(String server) {
-        return Entities.of(new Document(server), new Reminder(server), new Account());
+        return Entities.of(new Document(server), new Reminder(server), new Account(), new Sleeper());
     }
 
     private static void mayThrow() {
@@ -112,6 +113,23 @@ final class ChaosEntities {
             reminder.emit(new Noted(what));
             mayThrow();
             return token;
+        }
+    }
+
+    /** The entity of {@link HungKey}. */
+    @Kind("sleeper")
+    static final class Sleeper extends Entity<Sleeper.State> {
+        record State(int hangs) {}
+
+        /** @param untilMs on the wall clock, which all processes of a run share */
+        record Hang(long untilMs) implements Command<Integer> {}
+
+        int on(Hang hang, Context<State> sleeper) {
+            int before = sleeper.state().hangs;
+            while (System.currentTimeMillis() < hang.untilMs) {
+                LockSupport.parkNanos(10_000_000);
+            }
+            return sleeper.set(new State(before + 1)).hangs;
         }
     }
 

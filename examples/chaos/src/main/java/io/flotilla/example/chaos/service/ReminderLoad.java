@@ -18,6 +18,7 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /** Sets {@link Reminders} under request ids, and checks their timers, events, terms and ids afterwards. Thread safe. */
 public final class ReminderLoad implements AutoCloseable {
@@ -32,6 +33,7 @@ public final class ReminderLoad implements AutoCloseable {
     private final Map<String, String> answers = new ConcurrentHashMap<>();
 
     private final Thread thread = new Thread(this::run, "reminders");
+    private volatile @Nullable HungKey hungKey;
     private volatile boolean closed;
 
     public ReminderLoad(ServiceCluster cluster) {
@@ -41,10 +43,19 @@ public final class ReminderLoad implements AutoCloseable {
     public void start() {
         thread.setDaemon(true);
         thread.start();
+        if (cluster.store().keys().hasEntities()) {
+            HungKey hung = new HungKey(cluster);
+            hungKey = hung;
+            hung.start();
+        }
     }
 
     /** Stops the load, checks the cluster, and returns the number of reminders that it has checked. */
     public int finish() throws IOException, InterruptedException {
+        HungKey hung = hungKey;
+        if (hung != null) {
+            hung.finish();
+        }
         close();
         thread.join();
         ReminderCheck check = acknowledged();
@@ -59,6 +70,10 @@ public final class ReminderLoad implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
+        HungKey hung = hungKey;
+        if (hung != null) {
+            hung.close();
+        }
     }
 
     /** The check of the reminders that are acknowledged by now. */

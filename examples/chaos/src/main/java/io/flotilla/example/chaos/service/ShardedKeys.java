@@ -7,6 +7,7 @@ import io.flotilla.entities.EntityClient;
 import io.flotilla.example.chaos.service.ChaosEntities.Account;
 import io.flotilla.example.chaos.service.ChaosEntities.Document;
 import io.flotilla.example.chaos.service.ChaosEntities.Reminder;
+import io.flotilla.example.chaos.service.ChaosEntities.Sleeper;
 import io.flotilla.shards.MatchPage;
 import io.flotilla.shards.Shards;
 import java.time.Duration;
@@ -49,6 +50,11 @@ record ShardedKeys(Shards shards, boolean hasEntities) {
         return hasEntities
                 ? client(Reminder.class).query(idOf(key), new Reminder.Token())
                 : CompletableFuture.completedFuture(Reminders.SET);
+    }
+
+    /** Returns the number of hangs so far. Requires entities. */
+    CompletableFuture<Integer> hang(String requestId, long untilMs) {
+        return client(Sleeper.class).call("hung", requestId, new Sleeper.Hang(untilMs));
     }
 
     CompletableFuture<Long> coins(String account) {
