@@ -21,7 +21,7 @@ import java.util.function.Supplier;
  * directory and the phases.
  */
 public final class EntityBenchmark {
-    private static final List<String> PHASES = List.of("rate", "latency", "hot", "throwing", "distant");
+    private static final List<String> PHASES = List.of("rate", "latency", "hot", "throwing", "slow", "distant");
     private static final int SECONDS = Integer.getInteger("seconds", 10);
     private static final int WARM_SECONDS = Integer.getInteger("warmup", 60);
     private static final int STEADY_RATE = 1_000;
@@ -74,6 +74,7 @@ public final class EntityBenchmark {
                 yield pairs(EntityBenchmark::medianMs);
             }
             case "hot" -> pairs(shop -> perSecond(shop, shop::hotKey));
+            case "slow" -> new SlowKeys(entities.load).measure(SECONDS);
             case "distant" -> pairs(this::hotKeyWithChangeOfLeader);
             default -> "\"calls\":" + entities.load.closedLoop(entities::orderOrThrow, Load.within(SECONDS));
         };

@@ -41,7 +41,10 @@ public final class ShopServer {
         var settings = ServerSettings.load(Path.of(args[0]), "ORDERS_");
         try (var stores = new RocksDbStores(settings.stateDirectory(), 256 << 20)) {
             var service = Boolean.getBoolean(ENTITIES)
-                    ? ShardService.builder(stores, Entities.of(new Order(TIME_TO_PAY), new Stock(), new Faulty()))
+                    ? ShardService.builder(
+                                    stores,
+                                    Entities.of(
+                                            new Order(TIME_TO_PAY), new Stock(), new Faulty(), new SlowKeys.Worker()))
                             .sink(EmittedEvent.sink(event -> {
                                 var unused = event.as(Order.State.class).orElseThrow();
                             }))
