@@ -9,9 +9,14 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.flotilla.cli.Flotilla;
 import io.flotilla.json.JsonCodecs;
 import io.flotilla.logdb.LmdbLogDb;
+import io.flotilla.request.CallerFuture;
+import io.flotilla.request.EngineThreads;
+import io.flotilla.request.OutOfMemoryExit;
+import io.flotilla.request.TaskThread;
 import io.flotilla.server.ClusterServer;
 import io.flotilla.shards.Shards;
 import io.flotilla.spring.FlotillaCustomizer;
+import io.flotilla.statemachine.managed.LookupHold;
 import io.flotilla.statemachine.managed.Preparation;
 import io.flotilla.statemachine.managed.Preparing;
 import java.io.IOException;
@@ -27,8 +32,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The server, the tool, the shards and the modules on top of them use only types that an application may use too. */
 @Tag("slow")
 class PublicApiUseTest {
-    /** The engine's one internal hook, by which a leader prepares the calls of entities. Only the shards may use it. */
-    private static final List<String> HOOK = List.of(Preparing.class.getName(), Preparation.class.getName());
+    /** The engine's internal hooks, which prepare and contain the calls of entities. Only the shards may use them. */
+    private static final List<String> HOOK = List.of(
+            Preparing.class.getName(),
+            Preparation.class.getName(),
+            LookupHold.class.getName(),
+            TaskThread.class.getName(),
+            EngineThreads.class.getName(),
+            CallerFuture.class.getName(),
+            OutOfMemoryExit.class.getName());
 
     @ParameterizedTest
     @ValueSource(
