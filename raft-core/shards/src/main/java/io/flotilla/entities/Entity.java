@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Only the leader of the id's group runs a command, a message or a timer, and the log carries its effects. So a
  * handler may use clocks, random numbers and settings, and a deploy may change it. <b>It can run more than once for a
- * call, and only one run takes effect.</b> So it must change nothing but its context. It must not block, because the
- * group's other keys wait meanwhile. One instance serves all ids, on several threads at once.
+ * call, and only one run takes effect.</b> So it must change nothing but its context. It should not block: its id
+ * waits meanwhile, and that id's calls fail after 10 s. One instance serves all ids, on several threads at once.
  *
  * <p>A handler that throws changes nothing. {@link FlotillaException.Rejected} is a final result. Any other exception
  * fails only that call: a command with {@link FlotillaException.CallFailed}, and a query with {@code LookupFailed}. A

@@ -1,5 +1,8 @@
 package io.flotilla.shards;
 
+import io.flotilla.shards.client.Sender;
+import io.flotilla.shards.recording.HandlerHost;
+import io.flotilla.shards.recording.SlowCalls;
 import io.flotilla.FlotillaException;
 import io.flotilla.shards.client.ShardCalls;
 import io.flotilla.shards.format.Delivery;
@@ -93,7 +96,8 @@ public final class InMemoryShards {
 
     private final PartitionMachine application;
     private final ShardMachine machine;
-    private final Shards shards = Shards.alone(this::send);
+    private final Sender sender = this::send;
+    private final Shards shards = Shards.alone(sender);
     private final MemoryStore store = new MemoryStore();
     /** Its clock stands still, so a message waits until the next {@link #deliverMessages}. */
     private final ParkedMessages failedReturns = new ParkedMessages(() -> 0);
@@ -111,6 +115,11 @@ public final class InMemoryShards {
             @Override
             public ParkedMessages parkedMessages() {
                 return failedReturns;
+            }
+
+            @Override
+            public HandlerHost handlerHost() {
+                return new HandlerHost(new SlowCalls(ShardScheduler.SYSTEM), sender::equals);
             }
         };
         this.machine = new ShardMachine(

@@ -1,5 +1,7 @@
 package io.flotilla.shards;
 
+import io.flotilla.ClusterClient;
+import io.flotilla.shards.recording.HandlerHost;
 import io.flotilla.ClientAccess;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
@@ -434,7 +436,7 @@ public final class ShardService implements AutoCloseable {
                 new LeaderClock(group, scheduler, this::host, limits.step()),
                 new RefusedIds(group, scheduler, this::host, limits.step()),
                 new LargeKeys(group, scheduler, this::host, limits),
-                slowCalls,
+                new HandlerHost(slowCalls, this::isReachedBy),
                 new AtomicReference<>(""));
         return new ShardMachine.Context(
                 group,
@@ -449,6 +451,13 @@ public final class ShardService implements AutoCloseable {
                 // A replica serves only once the host is attached, and also after this service is closed.
                 () -> Objects.requireNonNull(host).maxMessageBytes(),
                 limits.heapBytesPerCall());
+    }
+
+    /** A client that has not learned the id of its cluster yet counts too. */
+    private boolean isReachedBy(Object caller) {
+        return caller instanceof ClusterClient client
+                ? client.clusterId().isEmpty() || client.clusterId().equals(facts.clusterId().get())
+                : caller.equals(host);
     }
 
     private Predicate<byte[]> readable(long group, FindQuery query) {

@@ -314,7 +314,7 @@ public final class Shards {
         return checked(() -> {
             ShardLimits.requireWithin("the limit of a page", limit, MAX_PAGE_KEYS);
             byte[] encoded = term == null ? new byte[0] : name("an index term", term);
-            HandlerThread.requireOutsideHandler();
+            requireOutsideHandler();
             return handOver(finder.find(encoded, sized(query).clone(), from, limit, reportsFailures, timeout));
         });
     }
@@ -333,7 +333,7 @@ public final class Shards {
     CompletableFuture<MatchPage<byte[]>> search(
             SearchRange range, byte[] query, byte @Nullable [] cursor, int limit, Duration timeout) {
         ShardLimits.requireWithin("the limit of a page", limit, MAX_PAGE_KEYS);
-        HandlerThread.requireOutsideHandler();
+        requireOutsideHandler();
         return handOver(finder.search(range, sized(query).clone(), cursor, limit, timeout));
     }
 
@@ -416,8 +416,12 @@ public final class Shards {
         return handOver(admin().acknowledgeRepair(timeout));
     }
 
+    private void requireOutsideHandler() {
+        HandlerThread.requireOutsideHandler(groups == null ? router : groups);
+    }
+
     private CompletableFuture<Result> send(long hash, byte[] request, boolean command, long timeoutMs) {
-        HandlerThread.requireOutsideHandler();
+        requireOutsideHandler();
         return handOver(router.send(hash, request, command, timeoutMs));
     }
 

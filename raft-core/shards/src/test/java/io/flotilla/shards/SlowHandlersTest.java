@@ -5,6 +5,7 @@ import static io.flotilla.shards.ShardStage.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.SplittableRandom;
 import io.flotilla.FlotillaException;
 import io.flotilla.LeaderInfo;
 import io.flotilla.entities.Command;
@@ -122,6 +123,44 @@ class SlowHandlersTest extends ShardFaults {
                 .containsExactly(1, 2, 3);
         assertThat(runs).containsExactly("bad");
         assertThat(host("h1").leader(FIRST)).isEqualTo(leader);
+    }
+
+    @Test
+    void streamOfCommandsKeepsItsOrderAroundSlowOnes() {
+        cluster.stage.setDelays(20);
+        SplittableRandom random = new SplittableRandom(1);
+        List<CompletableFuture<Integer>> calls = new ArrayList<>();
+        for (int i = 0; i < 1_500; i++) {
+            calls.add(jobs.call("bad", new Job.Count(random.nextInt(100) == 0 ? 60 + random.nextInt(100) : 0)));
+            cluster.stage.runFor(random.nextInt(12));
+        }
+
+        assertThat(calls.stream().map(cluster::await)).isSorted();
+        assertThat(runs).hasSizeGreaterThan(5);
+    }
+
+    @Test
+    void messageAndTimerThatOutlastTheirSnapshotApplyOnce() {
+        cluster.await(jobs.call("other", new Job.Send("receiver", 25_000)));
+        cluster.await(jobs.call("planner", new Job.Plan(1, 25_000)));
+        cluster.stage.runFor(120_000);
+
+        assertThat(cluster.await(jobs.query("receiver", new Job.Get(0)))).isOne();
+        assertThat(cluster.await(jobs.query("planner", new Job.Get(0)))).isOne();
+        assertThat(runs).containsExactlyInAnyOrder("receiver", "planner");
+    }
+
+    @Test
+    void handlerMayCallAnotherService() {
+        EntityClient<Job> foreign = EntityClient.of(InMemoryShards.of(Entities.of(new Job())).shards(), Job.class);
+        List<CompletableFuture<Integer>> inner = new ArrayList<>();
+        inHandler = () -> {
+            inHandler = () -> {};
+            inner.add(foreign.call("inner", new Job.Count(0)));
+        };
+        cluster.await(jobs.call("a", new Job.Count(0)));
+
+        assertThat(inner.get(0)).isCompletedWithValue(1);
     }
 
     @Test

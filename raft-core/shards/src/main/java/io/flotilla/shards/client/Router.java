@@ -34,6 +34,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Requests without a usable route wait in the {@link Search} of their hash, and later ones queue behind them. This
  * object guards the searches and the reads in flight, and its lock is never held during a call or a callback.
+ *
+ * <p><b>Order.</b> A refused command is repeated alone, and the later commands of its hash wait for its answer. That
+ * answer follows the refusals of all commands that were sent before, so those are back in their places by then.
  */
 public final class Router implements Sender {
     private static final long SWEEP_MS = 250;
@@ -161,6 +164,8 @@ public final class Router implements Sender {
         private final long hash;
         private final long startedMs = scheduler.nowMs();
         private int hops;
+        /** Whether a refused command has been answered since the owner was found. */
+        private boolean takesCommands;
 
         Search(long hash, int hops) {
             this.hash = hash;
@@ -202,6 +207,7 @@ public final class Router implements Sender {
                 pauseAndAsk(next);
             } else if (next == asked) {
                 releasedNumber = 0;
+                takesCommands = false;
                 release(asked);
             } else {
                 pauseAndAsk(hops % HOPS_PER_MAP == 0 ? ShardIds.MAP_GROUP : next);
@@ -241,9 +247,33 @@ public final class Router implements Sender {
                 if (remove(next)) {
                     releasedNumber = next.number;
                     next.hops = hops;
+                    if (next.isRefusedCommand && !takesCommands) {
+                        probe(next, owner);
+                        return;
+                    }
                     next.send(owner);
                 }
             }
+        }
+
+        /** Sends one command, and all reads, which have no order. The search continues when that attempt has ended. */
+        private void probe(Call command, long owner) {
+            List<Call> reads;
+            synchronized (Router.this) {
+                reads = waiting.values().stream().filter(call -> !call.command).toList();
+            }
+            reads.stream().filter(this::remove).forEach(read -> read.send(owner));
+            CompletableFuture<Boolean> answered = new CompletableFuture<>();
+            command.probe = answered;
+            command.send(owner);
+            var unused = answered.thenAccept(isAnswered -> scheduler.schedule(0, () -> {
+                if (isAnswered) {
+                    takesCommands = true;
+                    release(owner);
+                } else {
+                    pauseAndAsk(owner);
+                }
+            }));
         }
 
         private void failAll(Throwable failure) {
@@ -283,9 +313,13 @@ public final class Router implements Sender {
         /** The questions of its searches so far, which lengthen the pauses of the next. */
         int hops;
 
+        boolean isRefusedCommand;
+        /** While its search waits for it: completes with whether the owner has answered it. */
+        volatile @Nullable CompletableFuture<Boolean> probe;
+
+        final boolean command;
         private final long hash;
         private final byte[] request;
-        private final boolean command;
         private final long deadlineMs;
         /** Doubles after each failure, so that a slow group still gets the command. */
         private long leaderTimeoutMs = FIRST_LEADER_TIMEOUT_MS;
@@ -301,6 +335,7 @@ public final class Router implements Sender {
 
         void send(long group) {
             if (result.isDone()) {
+                endProbe(false);
                 return;
             }
             Duration left = Duration.ofMillis(Math.max(1, deadlineMs - scheduler.nowMs()));
@@ -328,12 +363,14 @@ public final class Router implements Sender {
             Integer known = routes.repairsOf(group);
             if (known == null) {
                 await(group, null);
+                endProbe(false);
                 return;
             }
             Envelope.setRepairs(request, known);
             ManagedSessions sessions = usesReserve ? caller.sessions().usingReserve() : caller.sessions();
             var unused = sessions.propose(group, request, left, Duration.ofMillis(leaderTimeoutMs))
                     .whenComplete((answer, failure) -> {
+                        isRefusedCommand = failure == null && Envelope.isRefusal(answer.data());
                         if (failure != null) {
                             onFailure(group, Failures.cause(failure));
                         } else if (Envelope.repairsOf(answer.term()) == known) {
@@ -348,7 +385,16 @@ public final class Router implements Sender {
                                                     + " was repaired, and may have forgotten an earlier attempt; read the key before you repeat the command",
                                             null));
                         }
+                        endProbe(failure == null && !isRefusedCommand);
                     });
+        }
+
+        private void endProbe(boolean isAnswered) {
+            CompletableFuture<Boolean> awaited = probe;
+            probe = null;
+            if (awaited != null) {
+                awaited.complete(isAnswered);
+            }
         }
 
         /**

@@ -145,7 +145,7 @@ public final class ShardHealth {
                 .forEach(line -> lines.add("group " + group + ": " + line)));
         shards.values().stream() // all groups of a server share one instance
                 .findFirst()
-                .ifPresent(all -> lines.addAll(all.slowCalls().problems()));
+                .ifPresent(all -> lines.addAll(all.handlerHost().slowCalls().problems()));
         return lines;
     }
 

@@ -11,7 +11,7 @@ import io.flotilla.shards.machine.RefusedIds;
 import io.flotilla.shards.machine.TimerBacklog;
 import io.flotilla.shards.messages.MessageRelay;
 import io.flotilla.shards.partition.ParkedMessages;
-import io.flotilla.shards.recording.SlowCalls;
+import io.flotilla.shards.recording.HandlerHost;
 import io.flotilla.shards.repair.GroupUpgrade;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
@@ -29,7 +29,7 @@ public record ShardTasks(
         LeaderClock clock,
         RefusedIds refused,
         LargeKeys largeKeys,
-        SlowCalls slowCalls,
+        HandlerHost handlerHost,
         AtomicReference<String> otherApplication)
         implements LeaderWork {
     @Override

@@ -1,5 +1,6 @@
 package io.flotilla.shards.machine;
 
+import io.flotilla.shards.recording.HandlerHost;
 import io.flotilla.shards.ShardScheduler;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.Wire;
@@ -53,8 +54,8 @@ public interface LeaderWork extends MeasuredWrites.Listener {
     }
 
     /** Called once. */
-    default SlowCalls slowCalls() {
-        return new SlowCalls(ShardScheduler.SYSTEM);
+    default HandlerHost handlerHost() {
+        return new HandlerHost(new SlowCalls(ShardScheduler.SYSTEM), caller -> false);
     }
 
     /** A slow timer has ended an entry early, so further timers may be due. */

@@ -50,7 +50,7 @@ import io.flotilla.shards.partition.Scope;
 import io.flotilla.shards.recording.LeaderMachine;
 import io.flotilla.shards.recording.Preparer;
 import io.flotilla.shards.recording.QueryRunner;
-import io.flotilla.shards.recording.SlowCalls;
+import io.flotilla.shards.recording.HandlerHost;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.CommandFailedException;
 import io.flotilla.statemachine.LeaderAware;
@@ -150,13 +150,13 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
                 context.group, context.roundingMs, context.heapBytesPerCall, context.work::onClockUse);
         this.deadlines = new Deadlines(application, calls, key -> requireNoOlderMember(key, 3));
         this.parked = context.work.parkedMessages();
-        SlowCalls slowCalls = context.work.slowCalls();
+        HandlerHost handlers = context.work.handlerHost();
         this.preparer = application instanceof LeaderMachine recorded
                 ? new Preparer(
-                        context.group, recorded, calls, slowCalls, context.work::onSlowTimer, context.wallClockMs)
+                        context.group, recorded, calls, handlers, context.work::onSlowTimer, context.wallClockMs)
                 : null;
         this.queries = application instanceof LeaderMachine recorded
-                ? new QueryRunner(context.group, recorded, calls, slowCalls)
+                ? new QueryRunner(context.group, recorded, calls, handlers)
                 : (query, partition) -> calls.lookUp(application, query, partition);
     }
 

@@ -28,14 +28,16 @@ final class CallRunner {
 
     private final long group;
     private final CallWatch watch;
+    private final HandlerHost host;
     private final SlowCalls slowCalls;
     private final FinishedCalls finished;
     private final FailureLog failures;
 
-    CallRunner(long group, CallWatch watch, SlowCalls slowCalls, FinishedCalls finished) {
+    CallRunner(long group, CallWatch watch, HandlerHost host, FinishedCalls finished) {
         this.group = group;
         this.watch = watch;
-        this.slowCalls = slowCalls;
+        this.host = host;
+ this.slowCalls = host.slowCalls();
         this.finished = finished;
         this.failures = new FailureLog(group, watch::nowMs);
     }
@@ -74,7 +76,7 @@ final class CallRunner {
     private void release(RunningCall running, FinishedCalls.@Nullable Finished result) {
         try {
             if (result != null) {
-                finished.add(result);
+                finished.add(result, watch.nowMs() - running.startMs);
             }
         } finally {
             slowCalls.remove(running);
@@ -87,7 +89,7 @@ final class CallRunner {
     }
 
     private byte[] runHandler(CallWatch.Kind kind, Recorder partition, Call call) {
-        HandlerThread thread = HandlerThread.enter(partition.key());
+        HandlerThread thread = HandlerThread.enter(partition.key(), host.reachesOwnService());
         try {
             byte[] answer = call.run(partition);
             partition.count(answer.length);

@@ -1,5 +1,6 @@
 package io.flotilla.shards.recording;
 
+import java.lang.ref.WeakReference;
 import io.flotilla.shards.partition.CallWatch;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -8,12 +9,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The results of one group's detached calls, until their next attempts take them. The key's other calls wait meanwhile,
- * because they would change what the call has read. Replay checks such a recording like any other. Thread safe.
+ * The results of one group's detached calls, until their next attempts take them. The key's other calls wait for a short
+ * time, because they would change what the call has read. Replay checks such a recording like any other. Thread safe.
  */
 final class FinishedCalls {
     /** Callers, relays and timers all repeat a waiting call several times within this time. */
     private static final long CLAIM_MS = 3_000;
+    /** A message or a timer that has hung counts as failed, and its next attempt can follow ten minutes later. */
+    private static final long KEEP_MS = 11 * 60_000;
+    /** Bounds the memory of the results that are kept for that long. */
+    private static final int MAX_KEPT = 64;
 
     /**
      * What all attempts of a call share.
@@ -34,15 +39,38 @@ final class FinishedCalls {
     record Finished(Input input, Recorder partition, byte[] result) {}
 
     private final Map<ByteBuffer, Finished> byKey = new ConcurrentHashMap<>();
+    /** The results for which the other calls of their keys wait. */
+    private final Map<ByteBuffer, Finished> holding = new ConcurrentHashMap<>();
+
     private final SlowCalls timer;
 
     FinishedCalls(SlowCalls timer) {
         this.timer = timer;
     }
 
-    void add(Finished call) {
-        byKey.put(ByteBuffer.wrap(call.input.key), call);
-        timer.schedule(CLAIM_MS, () -> remove(call));
+    void add(Finished call, long tookMs) {
+        ByteBuffer key = ByteBuffer.wrap(call.input.key);
+        boolean isRetriedLate = call.input.kind != CallWatch.Kind.COMMAND && tookMs >= SlowCalls.HUNG_MS;
+        holding.put(key, call);
+        byKey.put(key, call);
+        timer.schedule(CLAIM_MS, () -> {
+            if (holding.remove(key, call) && isRetriedLate && byKey.size() <= MAX_KEPT) {
+                WeakReference<Finished> kept = new WeakReference<>(call); // the timer must not retain a claimed result
+                timer.schedule(KEEP_MS, removalOf(key, kept));
+            } else {
+                byKey.remove(key, call);
+            }
+        });
+    }
+
+    private Runnable removalOf(ByteBuffer key, WeakReference<Finished> kept) {
+        return () -> byKey.computeIfPresent(key, (any, call) -> call.equals(kept.get()) ? null : call);
+    }
+
+    /** Whether the key's calls must wait until a result from this term is taken. */
+    boolean holds(byte[] key, long term) {
+        Finished call = holding.isEmpty() ? null : holding.get(ByteBuffer.wrap(key));
+        return call != null && call.input.term == term;
     }
 
     /** The result that a key has from this term; null if there is none. */
@@ -53,8 +81,7 @@ final class FinishedCalls {
     }
 
     void remove(Finished call) {
-        if (!byKey.isEmpty()) {
-            byKey.remove(ByteBuffer.wrap(call.input.key), call);
-        }
+        holding.remove(ByteBuffer.wrap(call.input.key), call);
+        byKey.remove(ByteBuffer.wrap(call.input.key), call);
     }
 }

@@ -1,5 +1,6 @@
 package io.flotilla.shards.recording;
 
+import java.util.function.Predicate;
 import io.flotilla.FlotillaException;
 import io.flotilla.shards.format.RowKeys;
 import org.jspecify.annotations.Nullable;
@@ -9,6 +10,7 @@ public final class HandlerThread {
     private static final ThreadLocal<@Nullable HandlerThread> CURRENT = new ThreadLocal<>();
 
     private final byte[] key;
+    private final Predicate<Object> reachesOwnService;
     private final @Nullable HandlerThread outer = CURRENT.get();
     private final Thread thread = Thread.currentThread();
     private final String name = thread.getName();
@@ -16,23 +18,27 @@ public final class HandlerThread {
     private final @Nullable ClassLoader loader = thread.getContextClassLoader();
     private final boolean wasInterrupted = thread.isInterrupted();
 
-    private HandlerThread(byte[] key) {
+    private HandlerThread(byte[] key, Predicate<Object> reachesOwnService) {
         this.key = key;
+        this.reachesOwnService = reachesOwnService;
     }
 
-    /** @throws FlotillaException.InvalidRequest within a handler, which could send the call at each of its runs */
-    public static void requireOutsideHandler() {
+    /**
+     * @param caller the host, the client or the sender through which a call would go
+     * @throws FlotillaException.InvalidRequest within a handler of the same service, which could wait for itself
+     */
+    public static void requireOutsideHandler(Object caller) {
         HandlerThread current = CURRENT.get();
-        if (current != null) {
+        if (current != null && current.reachesOwnService.test(caller)) {
             throw new FlotillaException.InvalidRequest("a handler of key " + RowKeys.describe(current.key)
-                    + " has called a client, but a handler can run more than once, and must not wait for other keys;"
+                    + " has called its own service, but a handler can run more than once, and must not wait for other keys;"
                     + " use send of its context, or emit an event");
         }
     }
 
     /** {@link #leave} must follow in a {@code finally} block. */
-    static HandlerThread enter(byte[] key) {
-        HandlerThread entered = new HandlerThread(key);
+    static HandlerThread enter(byte[] key, Predicate<Object> reachesOwnService) {
+        HandlerThread entered = new HandlerThread(key, reachesOwnService);
         CURRENT.set(entered);
         return entered;
     }

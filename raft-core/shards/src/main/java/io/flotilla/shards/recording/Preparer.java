@@ -59,17 +59,17 @@ public final class Preparer {
             long group,
             LeaderMachine application,
             CallWatch watch,
-            SlowCalls slowCalls,
-            Runnable onSlowTimer,
+            HandlerHost host,
+ Runnable onSlowTimer,
             LongSupplier wallClockMs) {
         this.group = group;
         this.application = application;
         this.watch = watch;
-        this.slowCalls = slowCalls;
+        this.slowCalls = host.slowCalls();
         this.finished = new FinishedCalls(slowCalls);
         this.timerOrder = new TimerOrder(slowCalls, finished);
         this.onSlowTimer = onSlowTimer;
-        this.runner = new CallRunner(group, watch, slowCalls, finished);
+        this.runner = new CallRunner(group, watch, host, finished);
         this.wallClockMs = wallClockMs;
         this.slowFailures = new SlowFailures(watch::nowMs);
     }
@@ -236,7 +236,7 @@ public final class Preparer {
         }
 
         private boolean isWaiting(byte[] key) {
-            return slowCalls.turnOf(key, false) instanceof SlowCalls.Turn.Waits && finished.of(key, term) == null;
+            return slowCalls.turnOf(key, false) instanceof SlowCalls.Turn.Waits && !finished.holds(key, term);
         }
 
         /** Whether a request id or a receipt is stored or pending. */
@@ -271,7 +271,7 @@ public final class Preparer {
                     finished.remove(earlier);
                     earlier.partition().takePlaceOf(partition);
                     return add(input, earlier.partition(), digest, earlier.result());
-                } else if (earlier != null || turn instanceof SlowCalls.Turn.Waits) {
+                } else if (finished.holds(input.key(), term) || turn instanceof SlowCalls.Turn.Waits) {
                     entry.skip();
                     return false;
                 } else if (turn instanceof SlowCalls.Turn.Fails hung) {

@@ -16,14 +16,16 @@ public final class QueryRunner implements Queries {
     private final long group;
     private final LeaderMachine application;
     private final CallWatch watch;
+    private final HandlerHost host;
     private final SlowCalls slowCalls;
     private final FailureLog failures;
 
-    public QueryRunner(long group, LeaderMachine application, CallWatch watch, SlowCalls slowCalls) {
+    public QueryRunner(long group, LeaderMachine application, CallWatch watch, HandlerHost host) {
         this.group = group;
         this.application = application;
         this.watch = watch;
-        this.slowCalls = slowCalls;
+        this.host = host;
+ this.slowCalls = host.slowCalls();
         this.failures = new FailureLog(group, watch::nowMs);
     }
 
@@ -38,7 +40,7 @@ public final class QueryRunner implements Queries {
         }
         RevocableView view = new RevocableView(partition.store());
         RunningCall running = new RunningCall(group, CallWatch.Kind.READ, key, watch.nowMs(), view, () -> {});
-        HandlerThread thread = HandlerThread.enter(key);
+        HandlerThread thread = HandlerThread.enter(key, host.reachesOwnService());
         try {
             slowCalls.add(running);
             return application.lookup(query, partition.in(view));

@@ -53,7 +53,7 @@ final class TimerOrder {
     }
 
     private int rankOf(byte[] key, long term) {
-        return finished.of(key, term) != null ? 0 : slowCalls.hadSlowChange(key) ? 2 : 1;
+        return finished.holds(key, term) ? 0 : slowCalls.hadSlowChange(key) ? 2 : 1;
     }
 
     private record Key(int rank, List<RecordedTimers.Due> timers) {}
