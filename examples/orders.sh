@@ -8,7 +8,7 @@
 # Data and logs are kept in examples/orders/target/run until the next run.
 set -euo pipefail
 if ! { [ $# = 0 ] || [ "$1" = --benchmark ] || [ "$1" = --warm ] || [ "$1" = --entities ] || [ "$1" = --serve ]; }; then
-  echo "usage: examples/orders.sh [--serve [--NAME=VALUE ...] | --benchmark [rate] [steady] [million] [transfers] [hot] [backlog] [fanout] [groups] [backup] [json] | --warm [small] [rate] [fixed] [large] | --entities [rate] [latency] [hot] [throwing] [slow] [distant]]" >&2
+  echo "usage: examples/orders.sh [--serve [--NAME=VALUE ...] | --benchmark [rate] [steady] [million] [transfers] [hot] [backlog] [fanout] [groups] [backup] [json] | --warm [small] [rate] [fixed] [large] | --entities [rate] [latency] [hot] [throwing] [slow] [distant] [payments]]" >&2
   exit 2
 fi
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"

@@ -1,6 +1,7 @@
 package io.flotilla;
 
 import java.util.Objects;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -33,14 +34,33 @@ public abstract sealed class FlotillaException extends RuntimeException {
     }
 
     /**
-     * A key has applied a command with other bytes under this request id. This call has changed nothing, and the
-     * earlier command stays applied. Do not send it again under a new id unless it is a different request.
+     * A key has run a command with other bytes under this request id. This call has changed nothing. The earlier command
+     * stays applied, unless it has a {@link #rejectionCode}. Do not send an applied command again under a new id.
      *
      * @since 0.9
      */
     public static final class RequestIdReused extends InvalidRequest {
+        private final @Nullable String rejectionCode;
+
         public RequestIdReused(String message) {
             super(message);
+            this.rejectionCode = null;
+        }
+
+        /** @since 0.11 */
+        public RequestIdReused(String message, String rejectionCode) {
+            super(message);
+            this.rejectionCode = rejectionCode;
+        }
+
+        /**
+         * Returns the code with which an entity has {@linkplain Rejected rejected} the earlier command; empty if that
+         * was applied. It is always empty until all servers run release 0.11.
+         *
+         * @since 0.11
+         */
+        public Optional<String> rejectionCode() {
+            return Optional.ofNullable(rejectionCode);
         }
     }
 

@@ -255,6 +255,26 @@ public interface Groups {
     }
 
     /**
+     * As {@link #enableShardMessages}, for {@link io.flotilla.model.GroupFeatures#SHARD_FORMAT_5}.
+     *
+     * @since 0.11
+     */
+    default CompletableFuture<@Nullable Void> enableShardFormat5(long groupId, Duration timeout) {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
+     * Lets the local replica lead only while no other voter can, until it stops. Use it if this build cannot serve the
+     * group's data. The replica still votes and applies entries, but a learner is not promoted. Does not block.
+     *
+     * @throws FlotillaException.UnknownGroup if no replica of the group runs here
+     * @since 0.11
+     */
+    default void declineLeadership(long groupId) {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
      * Makes a group require a version of the application, provided that the {@linkplain
      * io.flotilla.config.NodeHostConfig.Builder#applicationVersion build} of every full member can apply it. Completes
      * when that is committed. Every command that is proposed afterwards has at least this {@linkplain

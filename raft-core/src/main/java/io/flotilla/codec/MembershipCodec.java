@@ -184,7 +184,8 @@ public final class MembershipCodec {
 
     /** Earlier releases ignore an unknown bit, but refuse a further byte. So each of these bits adds the byte 0. */
     private static int guardBytes(GroupFeatures features) {
-        return Long.bitCount(features.supported() & (GroupFeatures.SHARD_MESSAGES | GroupFeatures.SHARD_FORMAT_4));
+        return Long.bitCount(features.supported()
+                & (GroupFeatures.SHARD_MESSAGES | GroupFeatures.SHARD_FORMAT_4 | GroupFeatures.SHARD_FORMAT_5));
     }
 
     private static Membership readPlain(PayloadReader reader) throws BadFrameException {

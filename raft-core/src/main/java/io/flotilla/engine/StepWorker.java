@@ -256,6 +256,8 @@ public final class StepWorker implements EngineAgent {
             parts.lifecycle.installer().onNotRecovered(failed, timers.nowNs());
         } else if (control instanceof Control.Released released) {
             parts.lifecycle.installer().onReleased(released.handle());
+        } else if (control instanceof Control.LeadershipDeclined declined) {
+            DamageMarks.onLeadershipDeclined(declined.handle(), groups);
         } else if (control instanceof Control.DamageChanged changed) {
             DamageMarks.onChanged(changed.handle(), groups, parts.writes);
         } else if (control instanceof Control.Subscribed subscribed) {

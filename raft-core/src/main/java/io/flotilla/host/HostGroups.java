@@ -14,6 +14,7 @@ import io.flotilla.SnapshotCut;
 import io.flotilla.SnapshotInfo;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.engine.Engine;
+import io.flotilla.engine.worker.Control;
 import io.flotilla.host.bootstrap.GroupCreator;
 import io.flotilla.host.bootstrap.GroupRegistry;
 import io.flotilla.host.bootstrap.InactiveMembers;
@@ -357,6 +358,18 @@ public final class HostGroups implements Groups {
     @Override
     public CompletableFuture<@Nullable Void> enableShardFormat4(long groupId, Duration timeout) {
         return useFeature(groupId, GroupFeatures.SHARD_FORMAT_4, 0, timeout);
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> enableShardFormat5(long groupId, Duration timeout) {
+        return useFeature(groupId, GroupFeatures.SHARD_FORMAT_5, 0, timeout);
+    }
+
+    @Override
+    public void declineLeadership(long groupId) {
+        ReplicaHandle handle = handle(groupId);
+        handle.declineLeadership();
+        engine.workers().of(groupId).submit(new Control.LeadershipDeclined(handle));
     }
 
     private CompletableFuture<@Nullable Void> useFeature(long groupId, long feature, int value, Duration timeout) {

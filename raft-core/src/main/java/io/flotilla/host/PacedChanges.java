@@ -42,9 +42,11 @@ final class PacedChanges {
             MembershipEdit edit,
             Duration timeout,
             Function<Duration, CompletableFuture<Membership>> change) {
-        CompletableFuture<Membership> call =
-                pacer.runCopying(
-                groupId, timeout, () -> copiesState(groupId, edit), left -> unfinished.add(groupId, change.apply(left)));
+        CompletableFuture<Membership> call = pacer.runCopying(
+                groupId,
+                timeout,
+                () -> copiesState(groupId, edit),
+                left -> unfinished.add(groupId, change.apply(left)));
         CompletableFuture<Membership> result = call.exceptionally(cause -> {
             FlotillaException failure = Futures.toFlotillaException(cause);
             String hosts = failure instanceof FlotillaException.DeadlineExceeded

@@ -50,6 +50,13 @@ public record GroupFeatures(
      */
     public static final long SHARD_FORMAT_4 = 1L << 27;
 
+    /**
+     * Feature bit: the state format 5 of the shards. It works as {@link #SHARD_MESSAGES} does.
+     *
+     * @since 0.11
+     */
+    public static final long SHARD_FORMAT_5 = 1L << 63;
+
     /** The longest lease. An election can be delayed by this long. */
     public static final int MAX_LEASE_MS = 60_000;
     /** The state of a group that has used no optional feature. */
@@ -92,7 +99,8 @@ public record GroupFeatures(
                 | APPLICATION_VERSIONS
                 | LARGE_COMMANDS
                 | SHARD_MESSAGES
-                | SHARD_FORMAT_4;
+                | SHARD_FORMAT_4
+                | SHARD_FORMAT_5;
     }
 
     /** Returns whether every member is recorded to support all of {@code bits}. */

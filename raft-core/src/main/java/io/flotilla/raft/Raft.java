@@ -20,13 +20,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state that all roles share, and the only place where term, vote and role change.
  *
- * <pre>
- *              timeout                 pre-votes won             votes won, own vote durable
- *  FOLLOWER ────────────▶ PRE_CANDIDATE ────────────▶ CANDIDATE ─────────────────────────────▶ LEADER    ▲  ▲ └────────
- * TimeoutNow (no pre-vote) ───────────▲ │                                     │    │  └─────── higher term, leader of
- * this term, lost ───┘                                     │    └────────── higher term; no quorum heard for an
- * election timeout ───────────────────────────┘  LEARNER stays one: it never campaigns.
- * </pre>
+ * <ul>
+ *   <li>A follower becomes a pre-candidate at its timeout, or at once a candidate at a {@code TimeoutNow}.
+ *   <li>A pre-candidate becomes a candidate when it has won the pre-votes.
+ *   <li>A candidate becomes the leader when it has won the votes, and its own vote is durable.
+ *   <li>Both become followers at a higher term, at a message of this term's leader, or when they have lost.
+ *   <li>A leader becomes a follower at a higher term, or when it has heard no quorum for an election timeout.
+ *   <li>A learner never campaigns.
+ * </ul>
  *
  * <p>Term and vote change in memory at once, and are written with the next update. Messages that reveal them wait in
  * {@link Outbox}. A candidate counts its own vote only when it is durable.

@@ -25,7 +25,8 @@ final class FeatureChange {
             | GroupFeatures.APPLICATION_VERSIONS
             | GroupFeatures.LARGE_COMMANDS
             | GroupFeatures.SHARD_MESSAGES
-            | GroupFeatures.SHARD_FORMAT_4;
+            | GroupFeatures.SHARD_FORMAT_4
+            | GroupFeatures.SHARD_FORMAT_5;
 
     private FeatureChange() {}
 
@@ -175,6 +176,8 @@ final class FeatureChange {
             return "messages between keys";
         } else if (feature == GroupFeatures.SHARD_FORMAT_4) {
             return "format 4 of the shards";
+        } else if (feature == GroupFeatures.SHARD_FORMAT_5) {
+            return "format 5 of the shards";
         }
         return feature == GroupFeatures.WITNESSES ? "witnesses" : "destroying groups";
     }

@@ -54,7 +54,7 @@ final class LagMonitor {
     /** A copy of {@link ReplicaHandle#isStuck}, refreshed in maintenance and while the replica lags. */
     private boolean stuck;
 
-    /** A copy of {@link ReplicaHandle#isDamaged}, so that a write need not read it. */
+    /** A copy of {@link ReplicaHandle#shouldNotLead}, so that a write need not read it. */
     private boolean damaged;
 
     /** On a leader: whether a member's last report may have shown a lag. On a member: whether its own may have. */
@@ -65,13 +65,13 @@ final class LagMonitor {
         this.raft = replica.raft();
         this.services = services;
         this.lag = new ApplyLag(Serving.lagLimitNs(replica.electionTimeoutNs()));
-        this.damaged = replica.handle().isDamaged();
+        this.damaged = replica.handle().shouldNotLead();
         this.witness = replica.handle().isWitness();
         this.askAtNs = services.nowNs();
     }
 
     void onDamageChanged() {
-        damaged = replica.handle().isDamaged();
+        damaged = replica.handle().shouldNotLead();
     }
 
     /** Called before the protocol gets a message. */

@@ -96,6 +96,8 @@ public final class ReplicaHandle {
     /** Whether the state machine was left unopened for an entry that the log has since dropped. */
     private volatile boolean openable;
 
+    private volatile boolean declinesLeadership;
+
     private volatile boolean failedForSpace;
     private volatile boolean invited;
     private volatile boolean replacement;
@@ -374,6 +376,15 @@ public final class ReplicaHandle {
     /** Whether the state is known to be damaged. The replica then counts towards a quorum, but not as a copy. */
     public boolean isDamaged() {
         return machine.damage().reason() != null;
+    }
+
+    public void declineLeadership() {
+        declinesLeadership = true;
+    }
+
+    /** Whether another voter should lead, because of damage or because the application has said so. */
+    boolean shouldNotLead() {
+        return declinesLeadership || isDamaged();
     }
 
     public ServingState serving() {

@@ -235,7 +235,8 @@ class FeatureFormatsTest {
     void eachShardFormatAddsAByteToTheMembership() {
         long supported = membership().features().supported();
         int length = MembershipCodec.encode(membership()).length;
-        for (long bit : new long[] {GroupFeatures.SHARD_MESSAGES, GroupFeatures.SHARD_FORMAT_4}) {
+        for (long bit :
+                new long[] {GroupFeatures.SHARD_MESSAGES, GroupFeatures.SHARD_FORMAT_4, GroupFeatures.SHARD_FORMAT_5}) {
             supported |= bit;
             Membership guarded = membership().withFeatures(new GroupFeatures(supported, 800, true));
             byte[] bytes = MembershipCodec.encode(guarded);

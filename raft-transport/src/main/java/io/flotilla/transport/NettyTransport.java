@@ -158,7 +158,8 @@ public final class NettyTransport implements Transport {
         if (!bound.awaitUninterruptibly().isSuccess()) {
             throw new TransportException(
                     "host " + context.hostId + " cannot listen on " + listenAddress + ": "
-                            + ConnectionHandler.messageOf(bound.cause()),
+                            + ConnectionHandler.messageOf(bound.cause())
+                            + "; stop the program that has this port, or choose a free port on an address of this machine",
                     bound.cause());
         }
         long sweepNs = context.sweepIntervalNs;

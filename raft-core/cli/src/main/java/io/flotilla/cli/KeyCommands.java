@@ -207,6 +207,9 @@ final class KeyCommands {
         }
     }
 
+    /** The report of {@code events --skip KIND/RECORD}. */
+    record SkippedTimers(String type, long timers) {}
+
     @Command(
             name = "events",
             description = "Show the oldest pending events and messages, overdue timers and slow commands.")
@@ -214,7 +217,8 @@ final class KeyCommands {
         @Option(
                 names = "--skip",
                 paramLabel = "ID",
-                description = "Give up this event, message or failed timer, and print it.")
+                description =
+                        "Give up this event, message or failed timer, and print it. KIND/RECORD gives up all failed timers of that type.")
         @Nullable
         String skip;
 
@@ -229,7 +233,7 @@ final class KeyCommands {
         @Override
         int run(ClusterClient client) {
             if (skip != null) {
-                return skip(inspector(client), skip);
+                return skip.contains("/") ? skipTimers(inspector(client), skip) : skip(inspector(client), skip);
             }
             ShardInspector.Backlog backlog =
                     await(inspector(client).backlog(from == null ? null : parse(from), limit, remaining()));
@@ -246,16 +250,38 @@ final class KeyCommands {
                                     .collect(Collectors.joining(",")),
                     backlog.silent());
             Table table = new Table("KIND", "KEY", "ID", "SINCE", "GROUP", "DETAILS");
-            report.items.forEach(
-                    line -> table.row(line.kind, line.key, line.name, line.time(), line.group, line.details()));
+            // Timers and slow calls have no cursor, and come first.
+            int delays = (int) backlog.items().stream()
+                    .filter(each -> each.item().cursor().length == 0)
+                    .count();
+            Stream.concat(
+                            report.items.stream().limit(Math.min(delays, limit)),
+                            report.items.stream().skip(delays))
+                    .forEach(
+                            line -> table.row(line.kind, line.key, line.name, line.time(), line.group, line.details()));
             print(
                     report,
                     !report.items.isEmpty()
                             ? table
                             : report.silent.isEmpty() ? "Nothing waits." : "Nothing waits in the groups that answer.",
+                    delays > limit
+                            ? List.of((delays - limit) + " further timers and slow calls are not shown; raise --limit.")
+                            : List.of(),
                     byGroup(report.silent),
                     continuation(report.next));
             return report.silent.isEmpty() ? 0 : Flotilla.PROBLEM;
+        }
+
+        private int skipTimers(ShardInspector inspector, String type) {
+            if (!force) {
+                long count = await(inspector.countFailedTimers(type, remaining()));
+                return refuse(
+                        new SkippedTimers(type, count),
+                        count + " failed timers of the type " + type + " would be deleted");
+            }
+            long count = await(inspector.skipFailedTimers(type, remaining()));
+            print(new SkippedTimers(type, count), "Skipped " + count + " failed timers of the type " + type + ".");
+            return 0;
         }
 
         private int skip(ShardInspector inspector, String id) {

@@ -179,9 +179,12 @@ class KeyToolTest {
         String id = allPages("name", "key", "k\\x00").get(2);
         assertThat(run(Flotilla.RISK, "events", "--skip", id)).contains("would be deleted");
         assertThat(run(0, "events", "--skip", id, "--force")).contains("Skipped event", "bad\\x1b");
+        assertThat(run(Flotilla.RISK, "events", "--skip", "order/Expire")).contains("0 failed timers");
+        assertThat(run(0, "events", "--skip", "order/Expire", "--force")).contains("Skipped 0 failed timers");
         assertThat(allPages("key", "events")).hasSize(4);
         for (List<String> bad : List.of(
                 List.of("events", "--skip", id, "--force"),
+                List.of("events", "--skip", "order/", "--force"),
                 List.of("events", "--from=x"),
                 List.of("events", "--limit=0"),
                 List.of("key", "k", "--from=x"),

@@ -69,6 +69,15 @@ public final class EntityJson {
         }
     }
 
+    /** The name of the record that a message has; empty if it has none. */
+    public static String nameOfInput(byte[] json) {
+        try (JsonParser in = RowJson.FACTORY.createParser(json)) {
+            return in.nextToken() == JsonToken.START_OBJECT ? Objects.requireNonNullElse(in.nextFieldName(), "") : "";
+        } catch (IOException e) {
+            return "";
+        }
+    }
+
     /** The bytes that the spellings of one command share, in every build. It never throws. */
     public static byte[] canonicalForm(byte[] command) {
         return CanonicalJson.of(command);

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The codec of an entity's state or row. It writes all fields of the outermost record, so a row tells which fields its
- * writer had. It keeps the fields of a later build when it replaces a row. A row that has an unknown field, and lacks a
+ * writer had. It keeps the fields of a later build when it replaces a state. A row that has an unknown field, and lacks a
  * known one, is refused, because a renamed field would read as its default. Thread safe.
  *
  * @hidden internal
@@ -37,6 +38,8 @@ public final class RowJson<T> {
     private final JsonCodec<Object> tolerant;
     /** Reads only the unknown fields. */
     private final JsonCodec<Object> unknown;
+    /** The same, and it refuses them unless they are null. */
+    private final JsonCodec<Object> withoutUnknown;
 
     /** @throws IllegalArgumentException if the type is not supported */
     public RowJson(Class<T> type) {
@@ -45,6 +48,7 @@ public final class RowJson<T> {
         this.strict = codec(in -> fields.read(in, false, false));
         this.tolerant = codec(in -> fields.read(in, true, false));
         this.unknown = codec(this::readUnknown);
+        this.withoutUnknown = codec(this::refuseUnknown);
     }
 
     /** @throws JsonCodecException if the row cannot be read without loss */
@@ -70,6 +74,36 @@ public final class RowJson<T> {
                 new Row(value, replaced == null ? Map.of() : (Map<String, String>) unknown.decode(replaced)));
     }
 
+    /** As {@link #decode}, but it also refuses a row in which a later build's field is not null. */
+    public T decodeWhole(byte[] json) {
+        try {
+            return type.cast(strict.decode(json));
+        } catch (JsonCodecException e) {
+            if (!e.isUnknownName) {
+                throw e;
+            }
+            var unused = withoutUnknown.decode(json);
+            return type.cast(tolerant.decode(json));
+        }
+    }
+
+    /**
+     * Encodes a row of a collection. Its key may stand for something else by now, so it keeps no field of the old row.
+     *
+     * @throws JsonCodecException also if {@link #decodeWhole} would refuse the fields of {@code replaced}
+     */
+    public byte[] encodeInPlaceOf(T value, byte @Nullable [] replaced) {
+        if (replaced != null) {
+            var unused = withoutUnknown.decode(replaced);
+        }
+        return encode(value, null);
+    }
+
+    /** Returns an equal record that shares no array and no collection with this one. */
+    public T copyOf(T value) {
+        return type.cast(Objects.requireNonNull(Copies.of(value)));
+    }
+
     /** @throws JsonCodecException if the record's constructor refuses the defaults */
     public T ofDefaults() {
         return decode(new byte[] {'{', '}'});
@@ -91,6 +125,17 @@ public final class RowJson<T> {
         if (!found.isEmpty() && !lacking.isEmpty()) {
             throw Refusal.unknown("the stored row has the unknown fields " + found.keySet() + ", and lacks " + lacking
                     + "; keep the name of a renamed field with @StoredAs, or declare a removal with @Removed");
+        }
+        return found;
+    }
+
+    private Map<String, String> refuseUnknown(JsonParser in) throws IOException {
+        Map<String, String> found = readUnknown(in);
+        found.values().removeIf("null"::equals);
+        if (!found.isEmpty()) {
+            throw Refusal.unknown(
+                    "the stored row has the unknown fields " + found.keySet()
+                            + ", which a change could lose; deploy the build that has them, or declare a removal with @Removed");
         }
         return found;
     }

@@ -5,6 +5,7 @@ import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
 import java.util.Collection;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -28,6 +29,9 @@ final class Shapes {
                 add(path + "{key}", arguments[0]);
                 add(path + "{}", arguments[1]);
             } else {
+                if (generic.getRawType() == List.class) {
+                    lines.add(path + ": list"); // a set would drop the duplicates and the order
+                }
                 add(path + "[]", arguments[0]);
             }
         } else if (type instanceof Class<?> plain && enclosing.add(plain)) {

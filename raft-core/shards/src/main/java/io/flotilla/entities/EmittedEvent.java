@@ -10,9 +10,7 @@ import java.util.Optional;
  * An entity's {@link Event}, as the service's sink gets it. Its JSON is an object with all fields of the record, and
  * the record's name in {@code "@type"}.
  *
- * <pre>{@code
- * EventSink sink = EmittedEvent.sink(event -> event.as(Placed.class).ifPresent(mail::confirm));
- * }</pre>
+ * <p>Prefer {@link EventHandlers} to {@link #sink}, which deletes every event that its handler passes over.
  *
  * @param raw has the event's unique id, its position and its JSON
  * @since 0.10
@@ -42,14 +40,28 @@ public record EmittedEvent(io.flotilla.shards.Event raw) {
     }
 
     /**
-     * Returns the event if its record has the name of this one. Unknown fields are skipped. Two kinds can have events
-     * with one name, so check {@link #kind} then.
+     * Returns the event's unique id, which is the same in every delivery. Use it as an idempotency key.
+     *
+     * @since 0.11
+     */
+    public String id() {
+        return raw.id();
+    }
+
+    /**
+     * Returns the event if its record has the name of this one. Unknown fields are skipped. If two kinds declare events
+     * with one name, each record matches only its own kind, provided that this process has both entities. Otherwise check {@link #kind} too.
      *
      * @throws JsonCodecException if the event does not fit the record, or has an unknown field and lacks a known one
      */
     public <T extends Event> Optional<T> as(Class<T> type) {
         return EntityJson.nameOfEvent(raw.payload()).equals(EntityJson.nameOf(type))
-                ? Optional.of(type.cast(KindModel.eventsOf(type).decode(raw.payload())))
+                        && !EventOwners.isOfOtherKind(type, kind())
+                ? Optional.of(decode(type))
                 : Optional.empty();
+    }
+
+    <T extends Event> T decode(Class<T> type) {
+        return type.cast(KindModel.eventsOf(type).decode(raw.payload()));
     }
 }

@@ -18,13 +18,17 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Calls the entities of one kind. The rules of {@link Shards} apply: it is thread safe, its futures fail with a {@link
@@ -40,6 +44,8 @@ import org.jspecify.annotations.Nullable;
  * @since 0.10
  */
 public final class EntityClient<E extends Entity<?>> {
+    private static final Logger LOG = LoggerFactory.getLogger(EntityClient.class);
+    private static final int MAX_NAMED_CODES = 10;
     private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
     private final Shards shards;
@@ -119,9 +125,20 @@ public final class EntityClient<E extends Entity<?>> {
                         Failures.requireNone(this.<R>decode(query.getClass(), page), "Shards.findReportingFailures")));
     }
 
-    /** As {@link #load(Stream, int, BiConsumer)}. It counts rejected commands as applied, and drops them. */
+    /** As {@link #load(Stream, int, BiConsumer)}. It counts rejected commands as applied, and logs their number. */
     public <C extends Command<?>> LoadReport<C> load(Stream<KeyedCommand<C>> commands, int window) {
-        return load(commands, window, (command, rejection) -> {});
+        Map<String, Long> rejections = new TreeMap<>();
+        LoadReport<C> report = load(commands, window, (command, rejection) -> {
+            boolean isNamed = rejections.size() < MAX_NAMED_CODES || rejections.containsKey(rejection.code());
+            rejections.merge(isNamed ? rejection.code() : "other codes", 1L, Long::sum);
+        });
+        if (!rejections.isEmpty()) {
+            LOG.warn(
+                    "a load of {} has had these rejections: {}; pass a callback to load to get them",
+                    kind.name,
+                    rejections);
+        }
+        return report;
     }
 
     /**

@@ -10,9 +10,11 @@ import io.flotilla.rocksdb.ReadView;
 import io.flotilla.shards.PartitionReader;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.partition.OutsideLimits;
+import io.flotilla.shards.partition.UnhandledReturns;
 import io.flotilla.shards.recording.LeaderMachine;
 import io.flotilla.shards.recording.Recorder;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
@@ -65,9 +67,24 @@ final class EntityMachine implements LeaderMachine {
         Object message = decode(rejecter.kind.messages, payload);
         Handler handler = sender.kind.handlerOfReturned(message.getClass());
         if (handler == null) {
-            throw reason;
+            throw UnhandledReturns.lackOfHandler();
         }
         handler.call(sender.entity, new Returned<>(message, rejecter.id, reason.code()), contextOf(sender, partition));
+    }
+
+    @Override
+    public boolean takesBack(byte[] sender, byte[] receiver, byte[] message) {
+        try {
+            Class<?> type = targetOf(receiver).kind.inputNamed(EntityJson.nameOfInput(message));
+            return type != null && targetOf(sender).kind.handlerOfReturned(type) != null;
+        } catch (OutsideLimits | FlotillaException.Unsupported e) {
+            return false; // this build lacks one of the kinds
+        }
+    }
+
+    /** The kinds of the service. */
+    List<KindModel> models() {
+        return kinds.values().stream().map(Served::kind).toList();
     }
 
     /** An export reaches the keys of all kinds, so its query starts with its own kind and a slash. */

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One method {@code on} of an entity.
+ * One method of an entity that handles a record.
  *
  * @param input the record that it handles
  * @param answerType null unless it has an answer
@@ -43,7 +43,7 @@ record Handler(
 
     /** Throws {@link IllegalArgumentException} unless the method is a valid handler. */
     static Handler of(Method method, Class<?> state) {
-        String name = method.getDeclaringClass().getSimpleName() + ".on("
+        String name = method.getDeclaringClass().getSimpleName() + "." + method.getName() + "("
                 + Arrays.stream(method.getParameterTypes())
                         .map(Class::getSimpleName)
                         .collect(Collectors.joining(", "))
@@ -55,8 +55,9 @@ record Handler(
         if (!(first instanceof Class<?> input)
                 || !input.isRecord()
                 || rolesOf(input).size() != 1) {
-            throw new IllegalArgumentException(name + " must take two arguments. The first is a record that is either a"
-                    + " Command, a Query or a Message, or it is Returned<> of such a record");
+            throw new IllegalArgumentException(
+                    name + " must take two arguments. The first is a record that is either a"
+                            + " Command, a Query or a Message, or it is Returned<> of such a record. In Kotlin, use a @JvmRecord data class, and not an object");
         }
         Role role = isReturned ? Role.RETURNED : rolesOf(input).get(0);
         Class<?> second = role == Role.QUERY ? View.class : Context.class;
@@ -67,7 +68,13 @@ record Handler(
         Type answer = role == Role.COMMAND
                 ? argumentOf(input, Command.class)
                 : role == Role.QUERY ? argumentOf(input, Query.class) : Void.class;
-        if (answer == null || !fits(method.getGenericReturnType(), answer)) {
+        if (answer != null && answer.getTypeName().equals("kotlin.Unit")) {
+            throw new IllegalArgumentException(
+                    input.getSimpleName() + " names the answer Unit; use Command<Void> instead");
+        } else if (answer != null && answer.getTypeName().contains("? extends ")) {
+            throw new IllegalArgumentException(input.getSimpleName() + " names the answer " + answer.getTypeName()
+                    + ", which has a wildcard; name the exact type, in Kotlin with @JvmSuppressWildcards");
+        } else if (answer == null || !fits(method.getGenericReturnType(), answer)) {
             throw new IllegalArgumentException(name + " must return "
                     + (answer == null
                             ? "the type that its record names, as in Command<Receipt>"

@@ -7,19 +7,24 @@ import io.flotilla.shards.format.Names;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** The names, handlers and codecs of one class of entities. Immutable. */
+/** The names, handlers and codecs of one class of entities. Thread safe. */
 final class KindModel {
+    private static final Logger LOG = LoggerFactory.getLogger(Entities.class);
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,64}");
 
     private static final ClassValue<KindModel> MODELS = new ClassValue<>() {
@@ -47,7 +52,10 @@ final class KindModel {
 
     private final Map<Class<?>, Handler> handlers = new HashMap<>();
     private final Map<Class<?>, Handler> returns = new HashMap<>();
-    private final List<Class<?>> events = new ArrayList<>();
+    private final Set<Class<?>> events = new LinkedHashSet<>();
+    /** The undeclared events of which the log has warned. */
+    private final Set<Class<?>> undeclared = ConcurrentHashMap.newKeySet();
+
     private final Map<String, Rows<?>> rows = new HashMap<>();
 
     private KindModel(Class<?> type) {
@@ -63,7 +71,10 @@ final class KindModel {
         List<Class<?>> classes = Stream.<Class<?>>iterate(type, each -> each != Entity.class, Class::getSuperclass)
                 .toList();
         classes.forEach(this::addHandlers);
+        OtherMethods.find(classes, stateType, handlers.keySet(), Set.copyOf(returns.keySet()))
+                .forEach(handler -> returns.put(handler.input(), handler));
         classes.forEach(this::addRows);
+        classes.forEach(this::addEmitted);
         classes.forEach(this::checkNested);
         this.requests = EntityJson.requests("a call of " + name, handlers.keySet());
         this.messages = EntityJson.messages(
@@ -122,6 +133,38 @@ final class KindModel {
         return returns.get(message);
     }
 
+    /** The command, query or message with this stored name; null if there is none. */
+    @Nullable
+    Class<?> inputNamed(String stored) {
+        return handlers.keySet().stream()
+                .filter(input -> EntityJson.nameOf(input).equals(stored))
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** @throws IllegalArgumentException unless this kind has a handler for it */
+    byte[] encodeMessage(Object message) {
+        if (!handlers.containsKey(message.getClass())) {
+            throw new IllegalArgumentException(type.getSimpleName() + " has no handler for "
+                    + message.getClass().getName());
+        }
+        return messages.encode(message);
+    }
+
+    byte[] encodeEvent(Event event) {
+        if (!emits(event.getClass()) && undeclared.add(event.getClass())) {
+            LOG.warn(
+                    "{} emits {}, which neither the schema test nor EventHandlers can see; name it in @Emits on the entity",
+                    type.getName(),
+                    event.getClass().getName());
+        }
+        return eventsOf(event.getClass()).encode(event);
+    }
+
+    boolean emits(Class<?> record) {
+        return events.contains(record);
+    }
+
     boolean declares(Rows<?> used) {
         Rows<?> declared = rows.get(used.name);
         return declared != null && declared.type == used.type;
@@ -169,6 +212,19 @@ final class KindModel {
         }
     }
 
+    private void addEmitted(Class<?> declaring) {
+        Emits emits = declaring.getAnnotation(Emits.class);
+        if (emits != null) {
+            Stream.of(emits.value()).forEach(this::addEvent);
+        }
+    }
+
+    private void addEvent(Class<?> record) {
+        var unused = eventsOf(record);
+        events.add(record);
+        EventOwners.declare(name, record);
+    }
+
     /** A message that this kind only sends belongs within its receiver, so each nested input needs a handler. */
     private void checkNested(Class<?> declaring) {
         for (Class<?> nested : declaring.getDeclaredClasses()) {
@@ -179,8 +235,7 @@ final class KindModel {
                         + (Query.class.isAssignableFrom(nested) ? "View<" : "Context<") + stateType.getSimpleName()
                         + ">), or move the record to the entity that handles it");
             } else if (!nested.isInterface() && Event.class.isAssignableFrom(nested)) {
-                var unused = eventsOf(nested);
-                events.add(nested);
+                addEvent(nested);
             }
             if (!Entity.class.isAssignableFrom(nested)) {
                 checkNested(nested);

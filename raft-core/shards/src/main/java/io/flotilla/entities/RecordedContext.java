@@ -45,7 +45,14 @@ final class RecordedContext<S extends Record> extends StoredView<S> implements C
     public <T extends Record> void put(Rows<T> rows, String key, T value) {
         Objects.requireNonNull(value, "the value of a row; call remove() to remove it");
         byte[] row = declared(rows).storedKey(key);
-        partition.put(row, ofStored(() -> rows.json.encode(value, partition.get(row))));
+        byte[] replaced = partition.get(row);
+        partition.put(row, ofStored(() -> rows.json.encodeInPlaceOf(value, replaced)));
+    }
+
+    /** A call that changes something could store the record under another key, without the fields of a later build. */
+    @Override
+    <T extends Record> T decodeRow(Rows<T> rows, byte[] json) {
+        return rows.json.decodeWhole(json);
     }
 
     @Override
@@ -65,7 +72,7 @@ final class RecordedContext<S extends Record> extends StoredView<S> implements C
 
     @Override
     public void setTimer(String name, Message message, Duration delay) {
-        partition.setTimer(timerOf(name, message.getClass()), delay, encode(kind, message));
+        partition.setTimer(timerOf(name, message.getClass()), delay, kind.encodeMessage(message));
     }
 
     @Override
@@ -90,7 +97,7 @@ final class RecordedContext<S extends Record> extends StoredView<S> implements C
 
     @Override
     public void emit(Event event) {
-        partition.emit(KindModel.eventsOf(event.getClass()).encode(event));
+        partition.emit(kind.encodeEvent(event));
     }
 
     private void sendRecord(KindModel receiver, String id, Object message) {
@@ -98,19 +105,11 @@ final class RecordedContext<S extends Record> extends StoredView<S> implements C
             throw new IllegalArgumentException(
                     "this service has no entity " + receiver.type.getName() + "; add it to Entities.of");
         }
-        partition.send(receiver.keyOf(id, OutsideLimits::new), encode(receiver, message));
+        partition.send(receiver.keyOf(id, OutsideLimits::new), receiver.encodeMessage(message));
     }
 
     /** It has no field of the message, so a later build finds the same timer. */
     private static String timerOf(String name, Class<?> type) {
         return EntityJson.nameOf(type) + (name.isEmpty() ? "" : "/" + name);
-    }
-
-    private static byte[] encode(KindModel receiver, Object message) {
-        if (receiver.handlerOf(message.getClass()) == null) {
-            throw new IllegalArgumentException(receiver.type.getSimpleName() + " has no handler for "
-                    + message.getClass().getName());
-        }
-        return receiver.messages.encode(message);
     }
 }

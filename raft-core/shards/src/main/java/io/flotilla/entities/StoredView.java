@@ -53,8 +53,7 @@ class StoredView<S extends Record> implements View<S> {
         S known = state;
         if (known == null) {
             byte[] json = storedState();
-            known = json != null ? ofStored(() -> stateJson().decode(json)) : entity.initialState();
-            known = known != null ? known : defaultState();
+            known = json != null ? ofStored(() -> stateJson().decode(json)) : initialState();
             state = known;
         }
         return known;
@@ -63,7 +62,7 @@ class StoredView<S extends Record> implements View<S> {
     @Override
     public final <T extends Record> Optional<T> get(Rows<T> collection, String key) {
         return Optional.ofNullable(rows.get(declared(collection).storedKey(key)))
-                .map(json -> ofStored(() -> collection.json.decode(json)));
+                .map(json -> ofStored(() -> decodeRow(collection, json)));
     }
 
     @Override
@@ -88,8 +87,12 @@ class StoredView<S extends Record> implements View<S> {
         return found.stream()
                 .map(row -> new Rows.Row<>(
                         new String(row.key(), prefix.length, row.key().length - prefix.length, UTF_8),
-                        ofStored(() -> collection.json.decode(row.value()))))
+                        ofStored(() -> decodeRow(collection, row.value()))))
                 .toList();
+    }
+
+    <T extends Record> T decodeRow(Rows<T> collection, byte[] json) {
+        return collection.json.decode(json);
     }
 
     final byte @Nullable [] storedState() {
@@ -130,7 +133,12 @@ class StoredView<S extends Record> implements View<S> {
         }
     }
 
-    private S defaultState() {
+    /** The entity may return a constant, whose arrays and collections a handler would change for all ids. */
+    private S initialState() {
+        S given = entity.initialState();
+        if (given != null) {
+            return stateJson().copyOf(given);
+        }
         try {
             return stateJson().ofDefaults();
         } catch (JsonCodecException e) {

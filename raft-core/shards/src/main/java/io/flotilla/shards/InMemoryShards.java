@@ -1,10 +1,9 @@
 package io.flotilla.shards;
 
-import io.flotilla.shards.client.Sender;
-import io.flotilla.shards.recording.HandlerHost;
-import io.flotilla.shards.recording.SlowCalls;
 import io.flotilla.FlotillaException;
+import io.flotilla.shards.client.Sender;
 import io.flotilla.shards.client.ShardCalls;
+import io.flotilla.shards.events.HandlerSink;
 import io.flotilla.shards.format.Delivery;
 import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.Failures;
@@ -19,12 +18,16 @@ import io.flotilla.shards.machine.MemoryStore;
 import io.flotilla.shards.machine.ShardMachine;
 import io.flotilla.shards.machine.Step;
 import io.flotilla.shards.partition.EventTable;
+import io.flotilla.shards.partition.HandledEvent;
 import io.flotilla.shards.partition.HiddenTotals;
 import io.flotilla.shards.partition.Outbox;
 import io.flotilla.shards.partition.ParkedMessages;
+import io.flotilla.shards.partition.UnhandledReturns;
+import io.flotilla.shards.recording.HandlerHost;
 import io.flotilla.shards.recording.LeaderMachine;
 import io.flotilla.shards.recording.OnePreparation;
 import io.flotilla.shards.recording.Preparer;
+import io.flotilla.shards.recording.SlowCalls;
 import io.flotilla.shards.recording.WatchedEntities;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
@@ -33,6 +36,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -212,6 +216,7 @@ public final class InMemoryShards {
         int delivered = 0;
         Set<ByteBuffer> failed = new HashSet<>();
         failedReturns.reset(true);
+        retakeReturns();
         while (delivered < MAX_MESSAGES) {
             Receiver receiver = Receiver.of(store.state(), 0, HiddenTotals.read(store).fence, applicationVersion);
             Outbox.Page page = nextPage(receiver, failed);
@@ -230,6 +235,19 @@ public final class InMemoryShards {
         }
         throw new IllegalStateException(
                 delivered + " messages were delivered, and more are pending; check for a chain that never ends");
+    }
+
+    /** Only a test that replaces its build has returned messages for which a handler has appeared. */
+    private void retakeReturns() {
+        byte[] from = {};
+        for (boolean more = application instanceof LeaderMachine; more; ) {
+            UnhandledReturns.Page page = new UnhandledReturns(
+                            from, ((LeaderMachine) application)::takesBack, failedReturns)
+                    .read(store, store.state());
+            page.due().forEach(each -> apply(Settlement.encode(List.of(each))));
+            from = page.next();
+            more = !page.isLast();
+        }
     }
 
     /** The first page that has items, beyond the pairs whose messages have failed; null if there is none. */
@@ -284,9 +302,15 @@ public final class InMemoryShards {
     /**
      * Delivers events until none is left, including those that the sink causes. Blocks until the sink has finished.
      *
-     * @throws CompletionException if the sink fails; its batch stays undelivered
+     * <p>The replies of {@link io.flotilla.entities.EventHandlers} then wait for {@link #deliverMessages}.
+     *
+     * @throws CompletionException if the sink fails; its batch stays undelivered. With event handlers, only the events of a key whose handler fails or is missing stay
      */
     public void deliverTo(EventSink sink) {
+        if (sink instanceof HandlerSink handlers) {
+            runHandlers(handlers.routesFor(application));
+            return;
+        }
         for (EventTable.Page page = nextEvents(); !page.events().isEmpty(); page = nextEvents()) {
             try {
                 sink.deliver(new EventBatch(page.events(), Optional.empty(), shards))
@@ -299,8 +323,41 @@ public final class InMemoryShards {
         }
     }
 
-    private synchronized EventTable.Page nextEvents() {
-        return EventTable.decode(EventTable.read(store, store.state(), new byte[0], EventTable.MAX_PAGE_EVENTS));
+    private void runHandlers(HandlerSink.Routes routes) {
+        Map<String, Exception> failed = new LinkedHashMap<>();
+        for (EventTable.Page page = nextEvents(); !page.events().isEmpty(); page = eventsFrom(page.next())) {
+            for (int i = 0; i < page.events().size(); i++) {
+                Event event = page.events().get(i);
+                String key = event.keyText();
+                try {
+                    if (!failed.containsKey(key)) {
+                        apply(HandledEvent.encode(
+                                List.of(new HandledEvent(page.receipts().get(i), handle(routes, event)))));
+                    }
+                } catch (Exception e) {
+                    failed.put(key, e);
+                }
+            }
+        }
+        if (!failed.isEmpty()) {
+            throw new CompletionException(failed.values().iterator().next());
+        }
+    }
+
+    private static byte[] handle(HandlerSink.Routes routes, Event event) throws Exception {
+        HandlerSink.Route route = routes.of(event);
+        if (route instanceof HandlerSink.Missing missing) {
+            throw new FlotillaException.Unsupported(missing.problem());
+        }
+        return ((HandlerSink.Found) route).handler().handle(event);
+    }
+
+    private EventTable.Page nextEvents() {
+        return eventsFrom(new byte[0]);
+    }
+
+    private synchronized EventTable.Page eventsFrom(byte[] arrival) {
+        return EventTable.decode(EventTable.read(store, store.state(), arrival, EventTable.MAX_PAGE_EVENTS));
     }
 
     private synchronized CompletableFuture<Result> send(long hash, byte[] request, boolean command, long timeoutMs) {

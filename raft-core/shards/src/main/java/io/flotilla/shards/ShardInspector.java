@@ -28,6 +28,7 @@ import java.util.PriorityQueue;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Function;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +40,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShardInspector {
     private static final byte[] NOTHING = {};
+    private static final int TIMERS_PER_PAGE = 128;
 
     private final GroupCaller caller;
     private final ShardScheduler scheduler;
@@ -167,6 +169,73 @@ public final class ShardInspector {
             }
             Envelope.open(result.data());
             return result.value() == 1;
+        });
+    }
+
+    /**
+     * Counts the failed timers of one type. A timer that waits behind a failed one, or is not due yet, does not count.
+     *
+     * @param type the kind of an entity, a slash, and the stored name of a record, as in {@code order/Expire}
+     * @param timeout for each of its calls
+     * @return fails with {@code Unsupported} if a group's leader runs a release before 0.11
+     * @since 0.11
+     */
+    public CompletableFuture<Long> countFailedTimers(String type, Duration timeout) {
+        return sumOfFailedTimers(type, timeout, found -> CompletableFuture.completedFuture(true));
+    }
+
+    /**
+     * Deletes the timers that {@link #countFailedTimers} counts, and returns their number. After a failure, some may be
+     * deleted; repeat the call.
+     *
+     * @since 0.11
+     */
+    public CompletableFuture<Long> skipFailedTimers(String type, Duration timeout) {
+        return sumOfFailedTimers(type, timeout, found -> skip(found, timeout));
+    }
+
+    private CompletableFuture<Long> sumOfFailedTimers(
+            String type, Duration timeout, Function<Found, CompletableFuture<Boolean>> action) {
+        if (!type.matches("[A-Za-z0-9._-]{1,64}/[^/]{1,255}")) {
+            return CompletableFuture.failedFuture(new FlotillaException.InvalidRequest(
+                    "name the timers by their entity's kind, a slash and their record, as in order/Expire"));
+        }
+        return Poll.within(scheduler, timeout)
+                .until(Outcome.NOT_APPLIED, attempt -> new ShardCalls(caller, attempt).map())
+                .thenCompose(map -> {
+                    CompletableFuture<Long> sum = CompletableFuture.completedFuture(0L);
+                    for (long group : map.groups) {
+                        sum = sum.thenCompose(before -> addFailedTimers(
+                                before,
+                                group,
+                                new BacklogQuery(NOTHING, TIMERS_PER_PAGE, type, false),
+                                timeout,
+                                action));
+                    }
+                    return sum;
+                });
+    }
+
+    private CompletableFuture<Long> addFailedTimers(
+            long before,
+            long group,
+            BacklogQuery query,
+            Duration timeout,
+            Function<Found, CompletableFuture<Boolean>> action) {
+        return ask(group, query, timeout).thenCompose(page -> {
+            if (!page.countsAll()) { // an earlier release has taken the type for an id
+                throw new FlotillaException.Unsupported(
+                        "the leader of group " + group + " cannot find timers by their type; upgrade it to 0.11");
+            }
+            CompletableFuture<Long> sum = CompletableFuture.completedFuture(before);
+            for (ShardItem timer : page.items()) {
+                sum = sum.thenCombine(
+                        action.apply(new Found(group, timer)), (count, counts) -> count + (counts ? 1 : 0));
+            }
+            BacklogQuery next = new BacklogQuery(page.next(), query.limit(), query.id(), false);
+            return page.next().length == 0
+                    ? sum
+                    : sum.thenCompose(count -> addFailedTimers(count, group, next, timeout, action));
         });
     }
 

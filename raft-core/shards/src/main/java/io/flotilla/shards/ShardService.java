@@ -1,8 +1,7 @@
 package io.flotilla.shards;
 
-import io.flotilla.ClusterClient;
-import io.flotilla.shards.recording.HandlerHost;
 import io.flotilla.ClientAccess;
+import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
@@ -13,6 +12,8 @@ import io.flotilla.shards.client.HostChecks;
 import io.flotilla.shards.client.RouteSurvey;
 import io.flotilla.shards.client.ShardCalls;
 import io.flotilla.shards.events.EventRelay;
+import io.flotilla.shards.events.HandlerRelay;
+import io.flotilla.shards.events.HandlerSink;
 import io.flotilla.shards.events.SinkCalls;
 import io.flotilla.shards.format.BackupHolds;
 import io.flotilla.shards.format.Failures;
@@ -28,6 +29,7 @@ import io.flotilla.shards.host.PayloadChecks;
 import io.flotilla.shards.host.ShardAccess;
 import io.flotilla.shards.host.ShardHealth;
 import io.flotilla.shards.host.ShardTasks;
+import io.flotilla.shards.host.WrongBuild;
 import io.flotilla.shards.machine.LargeKeys;
 import io.flotilla.shards.machine.LeaderClock;
 import io.flotilla.shards.machine.LeaderTask;
@@ -36,6 +38,7 @@ import io.flotilla.shards.machine.MemoryReplica;
 import io.flotilla.shards.machine.RefusedIds;
 import io.flotilla.shards.machine.ShardMachine;
 import io.flotilla.shards.machine.TimerBacklog;
+import io.flotilla.shards.messages.KeptReturns;
 import io.flotilla.shards.messages.MessageRelay;
 import io.flotilla.shards.messages.Receivers;
 import io.flotilla.shards.move.Backups;
@@ -45,6 +48,7 @@ import io.flotilla.shards.move.HoldExpiry;
 import io.flotilla.shards.move.MapDriver;
 import io.flotilla.shards.move.SourceDriver;
 import io.flotilla.shards.move.StepSize;
+import io.flotilla.shards.recording.HandlerHost;
 import io.flotilla.shards.recording.LeaderMachine;
 import io.flotilla.shards.recording.SlowCalls;
 import io.flotilla.shards.repair.Adoption;
@@ -59,7 +63,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -88,6 +91,9 @@ public final class ShardService implements AutoCloseable {
     private final Features features;
     private final Adoption adoption;
     private final SinkCalls sink;
+    /** Null unless the sink has typed handlers. */
+    private final HandlerSink.@Nullable Routes routes;
+
     private final SlowCalls slowCalls;
     private final EventRelay.@Nullable Undeliverable undeliverable;
     /** Checks the payloads of callers. */
@@ -151,6 +157,7 @@ public final class ShardService implements AutoCloseable {
                 scheduler,
                 () -> facts.clusterId().get());
         this.checker = features.equals(Features.OFF) ? new LazyChecker(machines) : machines.get();
+        this.routes = settings.sink instanceof HandlerSink handlers ? handlers.routesFor(checker) : null;
         this.adoption = new Adoption(features, checker instanceof LeaderMachine, scheduler);
         if (disk != null) {
             requireOwnKind(disk, checker instanceof LeaderMachine);
@@ -422,22 +429,26 @@ public final class ShardService implements AutoCloseable {
 
     private ShardMachine.Context contextOf(long group) {
         GroupUpgrade upgrade = new GroupUpgrade(group, adoption, scheduler);
+        EventRelay.Context events =
+                new EventRelay.Context(this::host, this::sinkShards, sink, undeliverable, scheduler, limits.step());
+        MessageRelay.Context messages = new MessageRelay.Context(this::receivers, checker, scheduler);
+        MessageRelay relay = new MessageRelay(group, messages);
         ShardTasks tasks = new ShardTasks(
                 new LeaderTask(scheduler, sourceRounds(group)),
                 new LeaderTask(scheduler, () -> new Registration(calls(limits.step()), group).round()),
                 new LeaderTask(scheduler, () -> upgrade.round(host(), calls(limits.step()))),
                 upgrade,
-                new EventRelay(
-                        group,
-                        new EventRelay.Context(
-                                this::host, this::sinkShards, sink, undeliverable, scheduler, limits.step())),
-                new MessageRelay(group, new MessageRelay.Context(this::receivers, checker, scheduler)),
+                routes == null
+                        ? new EventRelay(group, events)
+                        : new HandlerRelay(group, events, routes, upgrade::hasFormat5),
+                relay,
                 new TimerBacklog(group, scheduler, () -> calls(limits.step())),
                 new LeaderClock(group, scheduler, this::host, limits.step()),
                 new RefusedIds(group, scheduler, this::host, limits.step()),
                 new LargeKeys(group, scheduler, this::host, limits),
                 new HandlerHost(slowCalls, this::isReachedBy),
-                new AtomicReference<>(""));
+                new KeptReturns(group, messages, relay.parked()),
+                new WrongBuild(group, scheduler, this::host));
         return new ShardMachine.Context(
                 group,
                 features,
@@ -456,7 +467,8 @@ public final class ShardService implements AutoCloseable {
     /** A client that has not learned the id of its cluster yet counts too. */
     private boolean isReachedBy(Object caller) {
         return caller instanceof ClusterClient client
-                ? client.clusterId().isEmpty() || client.clusterId().equals(facts.clusterId().get())
+                ? client.clusterId().isEmpty()
+                        || client.clusterId().equals(facts.clusterId().get())
                 : caller.equals(host);
     }
 
@@ -569,7 +581,9 @@ public final class ShardService implements AutoCloseable {
             return this;
         }
 
-        /** Sets the receiver of events. Without one they stay stored, and health reports that. */
+        /**
+         * Sets the receiver of events, such as {@link io.flotilla.entities.EventHandlers}. Without one they stay stored, and health reports that.
+         */
         public Builder sink(EventSink events) {
             sink = Objects.requireNonNull(events, "events");
             return this;
@@ -625,6 +639,7 @@ public final class ShardService implements AutoCloseable {
          * Returns a new service. Each host needs its own.
          *
          * @throws FlotillaException.BadDirectory if only one of the stored service and this build has entities
+         * @throws FlotillaException.InvalidRequest if event handlers do not fit the entities
          */
         public ShardService build() {
             return new ShardService(this, features);

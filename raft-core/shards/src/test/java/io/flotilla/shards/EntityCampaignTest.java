@@ -34,7 +34,8 @@ class EntityCampaignTest {
                     .containsKeys("crash", "partition", "replica move", "transfer", "full disk", "stall", "repair")
                     .containsKeys("restore", "lasting bug", "late entry", "forged recording", "compared hashes")
                     .containsKeys("answer", "answer to a repetition", "rejection", "failed call")
-                    .containsKeys("message", "returned message", "fired timer", "cancelled timer");
+                    .containsKeys("message", "returned message", "fired timer", "cancelled timer")
+                    .containsKeys("reply", "repeated event");
         }
     }
 

@@ -36,6 +36,7 @@ final class EntityHistory {
     static final String TOTAL = "the bank's total holds";
     static final String TIMERS = "timers fire once, in order, and never early";
 
+    static final String REPLIES = "each event gets one reply, in order";
     private static final Pattern SEEN = Pattern.compile("<([0-9]+),(-?[0-9]+)>");
 
     /** One attempt of a client. A read has an empty name. */
@@ -63,6 +64,7 @@ final class EntityHistory {
 
     private final Map<String, Long> floors = new TreeMap<>();
     private final List<Attempt> attempts = new ArrayList<>();
+    private final List<Change> outOfOrder = new ArrayList<>();
     private final Set<String> hungAccounts = new TreeSet<>();
 
     void onHang(String account) {
@@ -70,8 +72,15 @@ final class EntityHistory {
     }
 
     EventSink sink() {
-        return EmittedEvent.sink(event -> changes.computeIfAbsent(event.entityId(), any -> new TreeMap<>())
-                .put(event.raw().id(), event.as(Change.class).orElseThrow()));
+        return EmittedEvent.sink(event -> onChange(event.as(Change.class).orElseThrow(), event));
+    }
+
+    /** A repeated delivery changes nothing. */
+    void onChange(Change change, EmittedEvent event) {
+        Map<String, Change> own = changes.computeIfAbsent(event.entityId(), any -> new TreeMap<>());
+        if (own.put(event.id(), change) == null && own.size() != change.after().sequence()) {
+            outOfOrder.add(change);
+        }
     }
 
     long floorOf(String account) {
@@ -96,9 +105,13 @@ final class EntityHistory {
         Map<String, List<Change>> histories = new TreeMap<>();
         finalStates.forEach((account, last) -> histories.put(account, serialHistoryOf(account, last)));
         checkAttempts(histories, count);
+        histories.values().forEach(history -> checkReplies(history, count));
         checkTotal(finalStates);
         checkTransfers(histories, count);
         histories.values().forEach(history -> checkTimers(history, count));
+        assertThat(outOfOrder)
+                .as("the first deliveries of a key's events are in order")
+                .isEmpty();
     }
 
     static void checkTotal(Map<String, State> states) {
@@ -139,7 +152,7 @@ final class EntityHistory {
         Map<String, Change> commands = new HashMap<>();
         histories.values().stream()
                 .flatMap(List::stream)
-                .filter(change -> !EnumSet.of(Operation.CREDIT, Operation.REFUND, Operation.FIRE)
+                .filter(change -> !EnumSet.of(Operation.CREDIT, Operation.REFUND, Operation.FIRE, Operation.REPLY)
                         .contains(change.operation()))
                 .forEach(change ->
                         assertThat(commands.put(change.call(), change)).as(ONCE).isNull());
@@ -232,6 +245,20 @@ final class EntityHistory {
             }
         });
         assertThat(debits).as(TOTAL).isEmpty();
+    }
+
+    private static void checkReplies(List<Change> history, Consumer<String> count) {
+        List<String> replies = history.stream()
+                .filter(change -> change.operation() == Operation.REPLY)
+                .map(Change::call)
+                .toList();
+        assertThat(replies)
+                .as(REPLIES)
+                .isEqualTo(history.stream()
+                        .filter(change -> change.operation() == Operation.TAG && change.amount() < 0)
+                        .map(Change::call)
+                        .toList());
+        replies.forEach(any -> count.accept("reply"));
     }
 
     private static void checkTimers(List<Change> history, Consumer<String> count) {

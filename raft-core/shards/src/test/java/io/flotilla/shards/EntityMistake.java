@@ -10,7 +10,10 @@ import io.flotilla.shards.format.RecordedReads;
 import io.flotilla.shards.format.Recording;
 import io.flotilla.shards.format.Wire;
 import io.flotilla.shards.machine.MemoryStore;
+import io.flotilla.shards.partition.HandledEvent;
+import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** A broken rule of recorded calls, planted from outside the module, which the campaign must find. */
 enum EntityMistake {
@@ -28,7 +31,9 @@ enum EntityMistake {
     /** An unexpected exception is stored, as a rejection is. */
     EXCEPTIONS_ARE_FINAL(EntityHistory.FAILURES),
     /** A call that is too large loses its changes, and still gets an answer. */
-    LARGE_CALL_IS_CUT(EntityHistory.ONCE);
+    LARGE_CALL_IS_CUT(EntityHistory.ONCE),
+    /** The event after one with a reply gets that reply too. */
+    DOUBLE_REPLY(EntityHistory.REPLIES);
 
     private static final byte[] NOTHING = {};
 
@@ -50,6 +55,20 @@ enum EntityMistake {
         Opcode opcode = Objects.requireNonNull(Opcode.of(entry.command()[0]));
         entry.recordings().replaceAll(each -> each == null || !each.hasRun() ? each : spoil(opcode, each));
         return entry.encode();
+    }
+
+    /** Returns what the leader appends in place of a command that it does not prepare; null to leave that. */
+    byte @Nullable [] spoilUnprepared(Wire.Reader command) {
+        if (this != DOUBLE_REPLY || command.unsignedByte() != Opcode.HANDLED.code()) {
+            return null;
+        }
+        List<HandledEvent> all = HandledEvent.readAll(command);
+        for (int i = all.size() - 1; i > 0; i--) {
+            if (!all.get(i).hasReply()) {
+                all.set(i, new HandledEvent(all.get(i).receipt(), all.get(i - 1).reply()));
+            }
+        }
+        return HandledEvent.encode(all);
     }
 
     private Recording spoil(Opcode opcode, Recording right) {

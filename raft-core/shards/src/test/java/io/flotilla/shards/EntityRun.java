@@ -9,8 +9,12 @@ import io.flotilla.NodeHost;
 import io.flotilla.entities.Command;
 import io.flotilla.entities.Entities;
 import io.flotilla.entities.EntityClient;
+import io.flotilla.entities.EventHandlers;
 import io.flotilla.placement.PlacementConfig;
+import io.flotilla.shards.MoodyAccount.Answer;
+import io.flotilla.shards.MoodyAccount.Ask;
 import io.flotilla.shards.MoodyAccount.Cancel;
+import io.flotilla.shards.MoodyAccount.Change;
 import io.flotilla.shards.MoodyAccount.Fill;
 import io.flotilla.shards.MoodyAccount.Get;
 import io.flotilla.shards.MoodyAccount.Retag;
@@ -22,14 +26,17 @@ import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.ShardLimits;
 import io.flotilla.sim.Stage;
 import io.flotilla.statemachine.Result;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.agrona.IoUtil;
@@ -37,6 +44,7 @@ import org.agrona.IoUtil;
 /**
  * One seed for entities: {@link MoodyAccount}s under resizes, crashes, partitions, full disks, late entries, replica
  * moves, a lasting bug and its fix, a restore and a quorum repair. Every second seed has a {@link WrongOverlay}.
+ * Two of three seeds have event handlers, which reply, and fail at random.
  * With {@link #withPauses}, handlers also pause across these faults, and across other calls to their key.
  */
 final class EntityRun extends ShardFaults {
@@ -57,6 +65,8 @@ final class EntityRun extends ShardFaults {
 
     private final long seed;
     private final boolean pauses;
+    private final boolean hasHandlers;
+    private final Set<String> asked = new TreeSet<>();
     private final SplittableRandom random;
     private final Stage stage;
     private final EntityHistory history = new EntityHistory();
@@ -85,7 +95,8 @@ final class EntityRun extends ShardFaults {
         this.cluster = stageOf(seed, 1 + random.nextInt(3));
         this.stage = cluster.stage;
         this.overlay = new WrongOverlay(random.split(), mistake);
-        cluster.sink = history.sink();
+        this.hasHandlers = seed % 3 != 0;
+        cluster.sink = hasHandlers ? handlersOf(history::onChange) : history.sink();
         cluster.aroundPreparing = overlay;
         overlay.onCommand = (group, command) -> {
             if (command[0] != Opcode.USER.code() && command[0] != Opcode.EXTENDED.code()) {
@@ -130,6 +141,7 @@ final class EntityRun extends ShardFaults {
             checkPipelining();
             overlay.percent = seed % 2 == 0 ? 3 : 0;
             mood.throwsPercent = 10;
+            mood.asks = hasHandlers;
             mood.pause = pauses ? this::pauseSometimes : account -> {};
             startLoad();
             for (int round = 0; round < ROUNDS; round++) {
@@ -159,6 +171,25 @@ final class EntityRun extends ShardFaults {
         next.machinesOf = id -> Entities.of(new MoodyAccount(draws, mood, HOSTS.indexOf(id) % 2))
                 .get();
         return next;
+    }
+
+    /** The broken account's events fail too, until the fix. */
+    private EventHandlers handlersOf(EventHandlers.Handler<Change> onChange) {
+        SplittableRandom draws = random.split();
+        return EventHandlers.builder()
+                .concurrency(1 + draws.nextInt(8))
+                .on(Change.class, onChange)
+                .reply(Ask.class, (ask, event) -> {
+                    if (!asked.add(event.id())) {
+                        count("repeated event");
+                    }
+                    if (draws.nextInt(100) < mood.throwsPercent / 2
+                            || event.entityId().equals(mood.brokenAccount)) {
+                        throw new IOException("the provider is down");
+                    }
+                    return new Answer(ask.call());
+                })
+                .build();
     }
 
     /** Without faults, one key takes a stream of calls, with repetitions of their request ids. */
@@ -378,7 +409,7 @@ final class EntityRun extends ShardFaults {
             Map<String, Long> floors = new TreeMap<>();
             ACCOUNTS.forEach(account -> floors.put(account, history.floorOf(account)));
             RestoreEpisode.importInto(restored, RestoreEpisode.export(cluster, directory));
-            restored.sink = EventSink.forEach(event -> {});
+            restored.sink = hasHandlers ? handlersOf((change, event) -> {}) : EventSink.forEach(event -> {});
             restored.bootstrap();
             EntityClient<MoodyAccount> accounts = EntityClient.of(restored.on("h1"), MoodyAccount.class);
             var unused = restored.on("h1").startResize(1 + random.nextInt(5), TIMEOUT);

@@ -41,7 +41,8 @@ final class MoodyAccount extends Entity<MoodyAccount.State> {
         SCHEDULE,
         CANCEL,
         FIRE,
-        FILL
+        FILL,
+        REPLY
     }
 
     /**
@@ -68,6 +69,11 @@ final class MoodyAccount extends Entity<MoodyAccount.State> {
 
     record Ring(String call, int number) implements Message {}
 
+    /** Takes one unit of money to the outside. Its reply brings that back. */
+    record Ask(String call) implements Event {}
+
+    record Answer(String call) implements Message {}
+
     record Get() implements Query<State> {}
 
     /** The state of the builds that the campaign controls. */
@@ -76,6 +82,9 @@ final class MoodyAccount extends Entity<MoodyAccount.State> {
         int throwsPercent;
         /** The account whose messages, returned messages and timers always throw; empty for none. */
         String brokenAccount = "";
+        /** Whether each {@link Retag} emits an {@link Ask}. */
+        boolean asks;
+
         /** Runs within each handler, and may take simulated time. */
         Consumer<String> pause = account -> {};
     }
@@ -136,7 +145,15 @@ final class MoodyAccount extends Entity<MoodyAccount.State> {
         if (first.size() == LISTED_TAGS) {
             account.remove(TAGS, first.get(0));
         }
-        return change(account, Operation.TAG, retag.call, retag.tag + first, 0);
+        if (mood.asks) {
+            account.emit(new Ask(retag.call));
+        }
+        return change(account, Operation.TAG, retag.call, retag.tag + first, mood.asks ? -1 : 0);
+    }
+
+    void on(Answer answer, Context<State> account) {
+        requireUnbroken(account);
+        change(account, Operation.REPLY, answer.call, "", 1);
     }
 
     State on(Schedule schedule, Context<State> account) {

@@ -5,7 +5,6 @@ import static io.flotilla.shards.ShardStage.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.util.SplittableRandom;
 import io.flotilla.FlotillaException;
 import io.flotilla.LeaderInfo;
 import io.flotilla.entities.Command;
@@ -23,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -152,7 +152,8 @@ class SlowHandlersTest extends ShardFaults {
 
     @Test
     void handlerMayCallAnotherService() {
-        EntityClient<Job> foreign = EntityClient.of(InMemoryShards.of(Entities.of(new Job())).shards(), Job.class);
+        EntityClient<Job> foreign =
+                EntityClient.of(InMemoryShards.of(Entities.of(new Job())).shards(), Job.class);
         List<CompletableFuture<Integer>> inner = new ArrayList<>();
         inHandler = () -> {
             inHandler = () -> {};

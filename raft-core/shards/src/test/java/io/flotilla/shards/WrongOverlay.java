@@ -23,6 +23,7 @@ final class WrongOverlay implements ObservedMachine.AroundPreparing {
     /** Gets each command before it is prepared, and each entry that replaces one. */
     BiConsumer<Long, byte[]> onCommand = (group, command) -> {};
 
+    private long lastTicket;
     private final SplittableRandom random;
     private final EntityMistake mistake;
     private final Map<ByteBuffer, byte[]> oldValues = new HashMap<>();
@@ -71,6 +72,10 @@ final class WrongOverlay implements ObservedMachine.AroundPreparing {
             boolean more = right.next();
             if (more) {
                 onCommand.accept(group, new Wire.Reader(right.command()).rest());
+                byte[] spoiled = mistake.spoilUnprepared(new Wire.Reader(right.command()));
+                if (spoiled != null) {
+                    right.replace(spoiled, lastTicket, 0);
+                }
             }
             return more;
         }
@@ -82,6 +87,7 @@ final class WrongOverlay implements ObservedMachine.AroundPreparing {
 
         @Override
         public void replace(byte[] command, long ticket, long heldBytes) {
+            lastTicket = ticket;
             onCommand.accept(group, command);
             if (!deceives()) {
                 right.replace(mistake.spoil(command), ticket, heldBytes);

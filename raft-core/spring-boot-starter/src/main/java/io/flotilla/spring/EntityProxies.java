@@ -1,9 +1,12 @@
 package io.flotilla.spring;
 
 import io.flotilla.entities.Entity;
+import io.flotilla.entities.Returned;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.util.Arrays;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.springframework.aop.support.AopUtils;
 
 /** A proxy's own fields are never set. A handler that it cannot pass on to its target would read settings as zero. */
@@ -18,14 +21,25 @@ final class EntityProxies {
         Class<?> proxy = bean.getClass();
         for (Class<?> each = proxy.getSuperclass(); each != Entity.class; each = each.getSuperclass()) {
             for (Method method : each.getDeclaredMethods()) {
-                boolean isCalled =
-                        method.getName().equals("on") || method.getName().equals("initialState");
+                boolean isCalled = method.getName().equals("on")
+                        || method.getName().equals("initialState")
+                        || isOtherHandler(method);
                 if (isCalled && !Modifier.isStatic(method.getModifiers()) && !canOverride(proxy, method)) {
                     throw new IllegalArgumentException(
                             "Spring's proxy cannot override " + method + "; make that method public and not final");
                 }
             }
         }
+    }
+
+    /** Whether it takes a returned message, and is no helper of an {@code on} in its class. */
+    private static boolean isOtherHandler(Method method) {
+        return method.getParameterCount() == 2
+                && !method.isSynthetic()
+                && method.getParameterTypes()[0] == Returned.class
+                && Stream.of(method.getDeclaringClass().getDeclaredMethods())
+                        .noneMatch(other -> other.getName().equals("on")
+                                && Arrays.equals(other.getGenericParameterTypes(), method.getGenericParameterTypes()));
     }
 
     private static boolean canOverride(Class<?> proxy, Method method) {

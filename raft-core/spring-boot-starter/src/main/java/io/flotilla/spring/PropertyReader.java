@@ -32,6 +32,7 @@ record PropertyReader(Environment environment) {
 
     private static final Logger LOG = LoggerFactory.getLogger(PropertyReader.class);
     private static final ConfigurationPropertyName ROOT = ConfigurationPropertyName.of("flotilla");
+    private static final String MEMBERS = "initial.members";
     private static final Pattern PLACEHOLDER = Pattern.compile("\\$\\{([^}]*)}");
 
     /** An empty value may be a missing variable, and the defaults of these could start the wrong cluster. */
@@ -74,6 +75,10 @@ record PropertyReader(Environment environment) {
                     Property property = new Property(name.toString(), "", originOf(source, name));
                     if (isAmong(names, name)) {
                         continue;
+                    } else if (isInMapOfMembers(names, name) && !isShared(source)) {
+                        throw property.invalid(
+                                "this setting is a list, and not a map; write its items with commas between them,"
+                                        + " as in initial.members=a=10.0.0.1:7001,b=10.0.0.2:7001");
                     } else if (isAmong(otherRole, name)) {
                         throw property.invalid(remedy);
                     }
@@ -138,6 +143,10 @@ record PropertyReader(Environment environment) {
                                 || (isList(name) && known.isParentOf(property) && property.isLastElementIndexed())));
     }
 
+    private static boolean isInMapOfMembers(List<String> names, ConfigurationPropertyName property) {
+        return names.contains(MEMBERS) && spellings(MEMBERS).stream().anyMatch(known -> known.isAncestorOf(property));
+    }
+
     private static List<ConfigurationPropertyName> spellings(String name) {
         String[] words = name.split("[.-]", -1);
         List<String> all = List.of(PREFIX + words[0]);
@@ -153,7 +162,7 @@ record PropertyReader(Environment environment) {
     }
 
     private static boolean isList(String name) {
-        return name.equals("seeds") || name.equals("initial.members") || name.startsWith("clients.");
+        return name.equals("seeds") || name.equals(MEMBERS) || name.startsWith("clients.");
     }
 
     private static Optional<String> nearest(List<String> names, String unknown) {

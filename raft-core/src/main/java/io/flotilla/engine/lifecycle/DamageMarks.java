@@ -39,6 +39,15 @@ public final class DamageMarks {
         groups.touch(replica);
     }
 
+    /** The replica reports itself to its group as a damaged one does, but stores no mark. */
+    public static void onLeadershipDeclined(ReplicaHandle handle, ActiveReplicas groups) {
+        Replica replica = groups.find(handle.config().groupId());
+        if (replica != null && handle.equals(replica.handle()) && replica.isActive()) {
+            replica.onDamageChanged();
+            groups.touch(replica);
+        }
+    }
+
     /** The write that stores or deletes the mark of a replica. */
     public static RecordWrite recordWrite(ReplicaHandle handle) {
         ReplicaKey key = handle.key();

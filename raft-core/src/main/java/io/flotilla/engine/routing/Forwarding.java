@@ -49,7 +49,8 @@ final class Forwarding {
                                         | GroupFeatures.TIME
                                         | GroupFeatures.APPLICATION_VERSIONS
                                         | GroupFeatures.SHARD_MESSAGES
-                                        | GroupFeatures.SHARD_FORMAT_4))
+                                        | GroupFeatures.SHARD_FORMAT_4
+                                        | GroupFeatures.SHARD_FORMAT_5))
                         != 0) {
             return Handshake.CALLS | use.feature();
         }

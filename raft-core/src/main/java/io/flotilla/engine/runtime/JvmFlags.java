@@ -1,6 +1,7 @@
 package io.flotilla.engine.runtime;
 
 import io.flotilla.FlotillaException;
+import java.lang.reflect.Field;
 import org.agrona.DirectBuffer;
 
 /**
@@ -9,6 +10,7 @@ import org.agrona.DirectBuffer;
  */
 public final class JvmFlags {
     private static final String NEEDED = "jdk.internal.misc";
+    private static final int FIRST_DENYING_JDK = 23;
 
     private JvmFlags() {}
 
@@ -22,6 +24,27 @@ public final class JvmFlags {
                     + " (for a runnable jar, the line Add-Opens:"
                     + " java.base/jdk.internal.misc in its manifest). Add it, or depend on org.agrona:agrona:1.23.1,"
                     + " which needs no flag");
+        }
+        if (deniesUnsafe()) {
+            throw new FlotillaException.InvalidRequest(
+                    "this JVM denies the memory access of sun.misc.Unsafe, which Agrona"
+                            + " and LMDB need; start it with --sun-misc-unsafe-memory-access=allow");
+        }
+    }
+
+    /** It tries a call, because a later JDK denies the access without any flag. */
+    private static boolean deniesUnsafe() {
+        if (Runtime.version().feature() < FIRST_DENYING_JDK) {
+            return false;
+        }
+        try {
+            Class<?> type = Class.forName("sun.misc.Unsafe");
+            Field instance = type.getDeclaredField("theUnsafe");
+            instance.setAccessible(true);
+            var unused = type.getMethod("arrayBaseOffset", Class.class).invoke(instance.get(null), byte[].class);
+            return false;
+        } catch (ReflectiveOperationException | RuntimeException e) {
+            return e.getCause() instanceof UnsupportedOperationException;
         }
     }
 

@@ -61,6 +61,9 @@ public sealed interface Control {
     /** Reports that a replica's state was found damaged, or sound again. */
     record DamageChanged(ReplicaHandle handle) implements Control {}
 
+    /** The application has asked that a replica should not lead. */
+    record LeadershipDeclined(ReplicaHandle handle) implements Control {}
+
     /** Reports that a subscriber has begun to wait for a replica, which must then not defer its apply. */
     record Subscribed(long groupId) implements Control {}
 

@@ -1,6 +1,5 @@
 package io.flotilla.host.calls;
 
-import java.util.function.BooleanSupplier;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.request.CallerFuture;
@@ -14,6 +13,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -120,7 +120,10 @@ public final class CallPacer {
 
     /** @param copiesState is asked when the call starts */
     public <T extends @Nullable Object> CompletableFuture<T> runCopying(
-            long groupId, Duration timeout, BooleanSupplier copiesState, Function<Duration, CompletableFuture<T>> work) {
+            long groupId,
+            Duration timeout,
+            BooleanSupplier copiesState,
+            Function<Duration, CompletableFuture<T>> work) {
         return run(groupId, timeout, work, () -> "", copiesState);
     }
 

@@ -62,7 +62,9 @@ public class Order extends Entity<Order.State> {
         order.index(place.customer, order.now());
         order.setTimer(new Expire(), timeToPay);
         order.send(Stock.class, place.item, new Stock.Add(-place.quantity));
-        return publish(new State(Status.UNPAID, place.customer, place.item, place.quantity, order.now()), order);
+        State placed = new State(Status.UNPAID, place.customer, place.item, place.quantity, order.now());
+        order.emit(placed);
+        return order.set(placed);
     }
 
     State on(Pay pay, Context<State> order) {
@@ -70,12 +72,16 @@ public class Order extends Entity<Order.State> {
             throw new Rejected("not-payable");
         }
         order.cancelTimer(Expire.class);
-        return publish(order.state().with(Status.PAID), order);
+        State paid = order.state().with(Status.PAID);
+        order.emit(paid);
+        return order.set(paid);
     }
 
     void on(Expire expire, Context<State> order) {
         order.send(Stock.class, order.state().item, new Stock.Add(order.state().quantity));
-        publish(order.state().with(Status.EXPIRED), order);
+        State expired = order.state().with(Status.EXPIRED);
+        order.emit(expired);
+        order.set(expired);
     }
 
     @Nullable
@@ -87,11 +93,6 @@ public class Order extends Entity<Order.State> {
     public static EventSink sink(Consumer<String> feed) {
         return EmittedEvent.sink(
                 event -> event.as(State.class).ifPresent(state -> feed.accept(event.entityId() + " " + state.status)));
-    }
-
-    private static State publish(State state, Context<State> order) {
-        order.emit(state);
-        return order.set(state);
     }
 
     private static boolean isName(@Nullable String text) {

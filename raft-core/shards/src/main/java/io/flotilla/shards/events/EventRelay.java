@@ -17,7 +17,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * accepted or gone. An event is deleted only after it was accepted. So every batch, also of a former leader or of a
  * move's source, follows a delivery of all earlier events of its keys.
  */
-public final class EventRelay {
+public final class EventRelay implements EventDelivery {
     private static final Logger LOG = LoggerFactory.getLogger(EventRelay.class);
 
     /** Lets a busy group's events gather, because each batch costs several wake-ups. */
@@ -47,10 +46,10 @@ public final class EventRelay {
     private static final long MAX_KEY_BACKOFF_MS = 1_000;
 
     /** The sink counts as down once this many keys have failed with no event accepted in between. */
-    private static final int KEYS_OF_AN_OUTAGE = 10;
+    static final int KEYS_OF_AN_OUTAGE = 10;
 
-    private static final long STALLED_MS = 10_000;
-    private static final long LOG_EVERY_MS = 60_000;
+    static final long STALLED_MS = 10_000;
+    static final long LOG_EVERY_MS = 60_000;
     private static final long NEVER = Long.MAX_VALUE;
 
     /** The handler of the events that have been failing for {@code afterMs}. */
@@ -94,6 +93,7 @@ public final class EventRelay {
         this.deletions = new EventDeletions(group, context);
     }
 
+    @Override
     public void start() {
         synchronized (this) {
             leading = true;
@@ -104,6 +104,7 @@ public final class EventRelay {
         deletions.task.start();
     }
 
+    @Override
     public void stop() {
         synchronized (this) {
             leading = false;
@@ -113,19 +114,20 @@ public final class EventRelay {
         deletions.task.stop();
     }
 
+    @Override
     public void wake(long index) {
         main.onApplied(index);
         retries.onApplied(index);
         main.task.wake();
     }
 
-    /** Cancels the batches that have events of these hashes. */
+    @Override
     public void onKeysLeft(Ranges hashes, long index) {
         main.onKeysLeft(hashes, index);
         retries.onKeysLeft(hashes, index);
     }
 
-    /** Why the events of all keys have waited for a long time; empty if they have not. */
+    @Override
     public String problem() {
         String obstacle = main.task.obstacleFor(STALLED_MS);
         synchronized (this) {
@@ -143,23 +145,17 @@ public final class EventRelay {
         return obstacle.isEmpty() ? "" : "its events are not delivered: " + obstacle;
     }
 
-    /** Whether this server's application has paused the delivery. */
+    @Override
     public boolean isPaused() {
         return context.sink.isPaused();
     }
 
+    @Override
     public synchronized List<String> warnings() {
-        List<ParkedKeys.Parked> failing = parked.failingSince(context.scheduler.nowMs() - STALLED_MS);
-        return !leading || failing.isEmpty()
-                ? List.of()
-                : List.of("the events of " + (failing.size() == 1 ? "1 key" : failing.size() + " keys")
-                        + " wait, first " + failing.get(0).failedId + ": "
-                        + Objects.requireNonNull(failing.get(0).failure).failure() + "; see flotilla events");
+        return leading ? ParkedKeys.describe(parked.failingSince(context.scheduler.nowMs() - STALLED_MS)) : List.of();
     }
 
-    /**
-     * The last failure that keeps a key's events waiting; empty if there is none. It can have data of the application.
-     */
+    @Override
     public synchronized String errorOf(byte[] key) {
         ParkedKeys.Parked own = parked.get(key);
         SinkCalls.Delivered last = own != null ? own.failure : failure != null && !failure.blamesKey() ? failure : null;
@@ -269,7 +265,7 @@ public final class EventRelay {
             return completedFuture(onRetried(key, last, page, new SinkCalls.Delivered(0, "", null, false, 0)));
         }
         Event first = page.events().get(0);
-        Event copy = new Event(first.id(), first.key().clone(), first.payload().clone(), first.position());
+        Event copy = copyOf(first);
         return retries.retry(null, page.events(), key.blockedInSink)
                 .thenCompose(outcome -> {
                     Undeliverable undeliverable = context.undeliverable;
@@ -287,6 +283,11 @@ public final class EventRelay {
                             .thenApply(handled -> handled.accepted() == 1 ? handled : outcome);
                 })
                 .thenApply(outcome -> onRetried(key, last, page, outcome));
+    }
+
+    /** The sink owns the arrays of the event that it gets. */
+    static Event copyOf(Event event) {
+        return new Event(event.id(), event.key().clone(), event.payload().clone(), event.position());
     }
 
     private synchronized boolean hasFailedFor(ParkedKeys.Parked key, String id, long ms) {

@@ -16,7 +16,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** One of a relay's two sequences of batches. A lane has one batch in flight. Thread safe. */
+/** One of a relay's sequences of batches. A lane has one batch in flight. Thread safe. */
 final class Lane {
     final LeaderTask task;
 

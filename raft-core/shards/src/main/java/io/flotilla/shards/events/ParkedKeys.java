@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -36,7 +37,7 @@ final class ParkedKeys {
         long failingSinceMs;
         int failures;
 
-        private Parked(byte[] key, byte[] arrival) {
+        Parked(byte[] key, byte[] arrival) {
             this.key = key;
             this.from = arrival;
             this.last = arrival;
@@ -95,6 +96,16 @@ final class ParkedKeys {
     /** @param position the main lane's position, which never decreases */
     void forgetBefore(byte[] position) {
         acceptedUpTo.values().removeIf(last -> Arrays.compareUnsigned(last, position) < 0);
+    }
+
+    /** The warning about these failing keys, if there are any. */
+    static List<String> describe(List<Parked> failing) {
+        return failing.isEmpty()
+                ? List.of()
+                : List.of("the events of " + (failing.size() == 1 ? "1 key" : failing.size() + " keys")
+                        + " wait, first " + failing.get(0).failedId + ": "
+                        + Objects.requireNonNull(failing.get(0).failure).failure()
+                        + "; see flotilla events");
     }
 
     Optional<Parked> nextDue() {

@@ -32,7 +32,7 @@ public final class SinkCalls {
     /** Bounds the memory of the events in flight, however many groups the host leads. */
     private static final int MAX_BATCHES = 32;
     /** A call that ignores its interrupt keeps its thread. */
-    private static final int MAX_THREADS = 4 * MAX_BATCHES;
+    private static final int THREADS_PER_BATCH = 4;
 
     private static final int MAX_THREADS_PER_TASK = 4;
 
@@ -162,6 +162,7 @@ public final class SinkCalls {
     private final ShardScheduler scheduler;
     private final @Nullable ThreadPoolExecutor threads;
     private final Executor executor;
+    private final int maxBatches;
 
     // Guarded by this.
     private final ArrayDeque<CompletableFuture<Boolean>> waiting = new ArrayDeque<>();
@@ -181,7 +182,10 @@ public final class SinkCalls {
         this.sink = sink;
         this.timeout = timeout;
         this.scheduler = scheduler;
-        this.threads = scheduler.equals(ShardScheduler.SYSTEM) ? newThreads() : null;
+        this.maxBatches = sink instanceof HandlerSink handlers ? handlers.concurrency() : MAX_BATCHES;
+        this.threads = scheduler.equals(ShardScheduler.SYSTEM)
+                ? newThreads(THREADS_PER_BATCH * Math.max(MAX_BATCHES, maxBatches))
+                : null;
         this.executor = threads != null ? threads : task -> scheduler.schedule(0, task);
     }
 
@@ -189,7 +193,7 @@ public final class SinkCalls {
     public <T> CompletableFuture<T> inTurn(Supplier<CompletableFuture<T>> batch) {
         CompletableFuture<Boolean> turn = new CompletableFuture<>();
         synchronized (this) {
-            if (batches < MAX_BATCHES && paused == null) {
+            if (batches < maxBatches && paused == null) {
                 batches++;
                 turn.complete(true);
             } else {
@@ -303,7 +307,7 @@ public final class SinkCalls {
         if (pause != null && batches == 0) {
             scheduler.schedule(0, () -> pause.complete(null));
         }
-        while (pause == null && batches < MAX_BATCHES && !waiting.isEmpty()) {
+        while (pause == null && batches < maxBatches && !waiting.isEmpty()) {
             CompletableFuture<Boolean> next = waiting.remove();
             batches++;
             scheduler.schedule(0, () -> next.complete(true));
@@ -341,9 +345,9 @@ public final class SinkCalls {
         return CompletableFuture.completedFuture(new Delivered(0, reason, null, false, 0));
     }
 
-    private static ThreadPoolExecutor newThreads() {
+    private static ThreadPoolExecutor newThreads(int most) {
         AtomicInteger count = new AtomicInteger();
-        return new ThreadPoolExecutor(0, MAX_THREADS, 1, TimeUnit.MINUTES, new SynchronousQueue<>(), task -> {
+        return new ThreadPoolExecutor(0, most, 1, TimeUnit.MINUTES, new SynchronousQueue<>(), task -> {
             Thread thread = new Thread(task, "flotilla-sink-" + count.incrementAndGet());
             thread.setDaemon(true);
             return thread;

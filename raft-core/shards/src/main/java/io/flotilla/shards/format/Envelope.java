@@ -33,6 +33,8 @@ public final class Envelope {
     private static final String REUSED_ID_OF_FORMAT_2 =
             "this key has applied another command under the same request id; give each command its own id";
 
+    private static final String AFTER_REJECTION = "rejected: ";
+
     private Envelope() {}
 
     public static byte[] user(byte[] key, byte[] payload) {
@@ -118,6 +120,12 @@ public final class Envelope {
         return format3 ? marked(REUSED_ID, REUSED_ID_MESSAGE.getBytes(UTF_8)) : error(REUSED_ID_OF_FORMAT_2);
     }
 
+    /** As {@link #reusedId}, if the first call has got this {@link #rejection}. A client of release 0.10 ignores that. */
+    public static byte[] reusedIdOfRejection(byte[] rejection) {
+        return marked(
+                REUSED_ID, (AFTER_REJECTION + rejectionOf(reasonOf(rejection)).code()).getBytes(UTF_8));
+    }
+
     /** The application has rejected the call. The text is the code, and then any other message after a colon. */
     public static byte[] rejection(FlotillaException.Rejected rejection) {
         String message = Failures.shorten(String.valueOf(rejection.getMessage()));
@@ -167,7 +175,13 @@ public final class Envelope {
         if (!isAnswer(answer)) {
             String message = new String(rest, UTF_8);
             int mark = answer.length == 0 ? ERROR : answer[0];
-            if (mark == REUSED_ID || message.equals(REUSED_ID_OF_FORMAT_2)) {
+            if (mark == REUSED_ID && message.startsWith(AFTER_REJECTION)) {
+                String code = message.substring(AFTER_REJECTION.length());
+                throw new FlotillaException.RequestIdReused(
+                        "this key has rejected another command under the same request id, with the code " + code
+                                + ", so neither has changed anything; use a new id for a new attempt",
+                        code);
+            } else if (mark == REUSED_ID || message.equals(REUSED_ID_OF_FORMAT_2)) {
                 throw new FlotillaException.RequestIdReused(REUSED_ID_MESSAGE);
             }
             throw switch (mark) {

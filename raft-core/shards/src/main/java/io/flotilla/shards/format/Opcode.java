@@ -85,6 +85,8 @@ public enum Opcode {
     /** A {@link RecordedEntry}. The rules of the command within it apply. */
     RECORDED(43, COMMAND, SERVERS, 4, NONE, RUNS),
 
+    /** A list of {@code HandledEvent}s. */
+    HANDLED(44, COMMAND, SERVERS, 5, MOST, REFUSED),
     /** Deletes an event or a message: its arrival, and its id as text. */
     SKIP(29, COMMAND, admin("skip"), 3, MOST, REFUSED),
     /** Fires the timers that are due, up to a count. In a {@link RecordedEntry}, those timers follow. */

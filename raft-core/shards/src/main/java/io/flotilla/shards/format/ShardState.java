@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShardState {
     /** The newest format that this release applies. */
-    public static final int NEWEST_FORMAT = 4;
+    public static final int NEWEST_FORMAT = 5;
 
     private static final int FORMAT = 1;
     /** Stored once the group has {@link Features}, so that release 0.7 refuses its state. The layout is the same. */
@@ -235,7 +235,12 @@ public final class ShardState {
         return out.toBytes();
     }
 
-    /** Whether the group applies entries by the rules of release 0.10; see {@link Features}. */
+    /** Whether the group applies entries by the rules of release 0.11; see {@link Features}. */
+    public boolean isFormat5() {
+        return laterFormat >= 5;
+    }
+
+    /** Whether the group applies entries by the rules of release 0.10 or later; see {@link Features}. */
     public boolean isFormat4() {
         return laterFormat >= 4;
     }

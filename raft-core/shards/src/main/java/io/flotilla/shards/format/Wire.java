@@ -162,7 +162,8 @@ public final class Wire {
             return value;
         }
 
-        byte[] bytes(int length) {
+        /** Reads bytes without a length. */
+        public byte[] bytes(int length) {
             need(length);
             byte[] value = new byte[length];
             in.get(value);

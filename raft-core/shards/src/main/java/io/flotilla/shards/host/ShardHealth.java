@@ -138,7 +138,7 @@ public final class ShardHealth {
         });
         shards.forEach((group, all) -> Stream.of(
                         all.adoption().obstacleFor(STALLED_MS),
-                        all.otherApplication().get(),
+                        all.wrongBuild().problem(),
                         all.events().problem(),
                         all.messages().problem())
                 .filter(line -> !line.isEmpty())

@@ -1,6 +1,6 @@
 package io.flotilla.shards.host;
 
-import io.flotilla.shards.events.EventRelay;
+import io.flotilla.shards.events.EventDelivery;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.Wire;
 import io.flotilla.shards.machine.LargeKeys;
@@ -9,12 +9,12 @@ import io.flotilla.shards.machine.LeaderTask;
 import io.flotilla.shards.machine.LeaderWork;
 import io.flotilla.shards.machine.RefusedIds;
 import io.flotilla.shards.machine.TimerBacklog;
+import io.flotilla.shards.messages.KeptReturns;
 import io.flotilla.shards.messages.MessageRelay;
 import io.flotilla.shards.partition.ParkedMessages;
 import io.flotilla.shards.recording.HandlerHost;
 import io.flotilla.shards.repair.GroupUpgrade;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 
 /** The tasks of a replica of a group with keys. */
@@ -23,14 +23,15 @@ public record ShardTasks(
         LeaderTask registration,
         LeaderTask adoption,
         GroupUpgrade upgrade,
-        EventRelay events,
+        EventDelivery events,
         MessageRelay messages,
         TimerBacklog timers,
         LeaderClock clock,
         RefusedIds refused,
         LargeKeys largeKeys,
         HandlerHost handlerHost,
-        AtomicReference<String> otherApplication)
+        KeptReturns returns,
+        WrongBuild wrongBuild)
         implements LeaderWork {
     @Override
     public void start(long term) {
@@ -40,6 +41,7 @@ public record ShardTasks(
         adoption.start();
         events.start();
         messages.start();
+        returns.start();
         timers.task().start();
         refused.start();
         largeKeys.task().start();
@@ -54,6 +56,7 @@ public record ShardTasks(
         events.stop();
         upgrade.stop();
         messages.stop();
+        returns.task().stop();
         timers.task().stop();
         refused.stop();
         largeKeys.task().stop();
@@ -86,6 +89,11 @@ public record ShardTasks(
     }
 
     @Override
+    public void onReturnKept() {
+        returns.task().wake();
+    }
+
+    @Override
     public void onFence(long fence) {
         messages.onFence(fence);
     }
@@ -112,7 +120,7 @@ public record ShardTasks(
 
     @Override
     public void onOtherApplication(String problem) {
-        otherApplication.set(problem);
+        wrongBuild.onFound(problem);
     }
 
     @Override

@@ -1,11 +1,11 @@
 package io.flotilla.shards.machine;
 
-import io.flotilla.shards.recording.HandlerHost;
 import io.flotilla.shards.ShardScheduler;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.Wire;
 import io.flotilla.shards.partition.MeasuredWrites;
 import io.flotilla.shards.partition.ParkedMessages;
+import io.flotilla.shards.recording.HandlerHost;
 import io.flotilla.shards.recording.SlowCalls;
 import java.util.List;
 
@@ -32,6 +32,9 @@ public interface LeaderWork extends MeasuredWrites.Listener {
 
     /** The entry that is being applied has stored messages, or lets the group deliver them again. */
     default void onMessages() {}
+
+    /** The entry that is being applied has stored a returned message. */
+    default void onReturnKept() {}
 
     /** A delivery in format 4 has left the group with this fence. */
     default void onFence(long fence) {}

@@ -63,6 +63,7 @@ public record MapMachine(LeaderTask task, IntSupplier repairs) implements RocksD
                         EVENTS,
                         TOTALS,
                         DELIVERED,
+                        HANDLED,
                         DELIVER,
                         SETTLE,
                         RECEIVER,

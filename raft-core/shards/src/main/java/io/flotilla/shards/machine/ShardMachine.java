@@ -1,24 +1,17 @@
 package io.flotilla.shards.machine;
 
-import io.flotilla.FlotillaException;
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.rocksdb.RocksDbStateMachine;
 import io.flotilla.rocksdb.WriteView;
 import io.flotilla.shards.PartitionMachine;
-import io.flotilla.shards.ShardStatus;
-import io.flotilla.shards.ShardStatus.Range;
-import io.flotilla.shards.format.BacklogQuery;
 import io.flotilla.shards.format.Delivery;
 import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.Features;
 import io.flotilla.shards.format.FindQuery;
 import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Ranges;
-import io.flotilla.shards.format.Receiver;
 import io.flotilla.shards.format.RecordedEntry;
-import io.flotilla.shards.format.Report;
 import io.flotilla.shards.format.RowKeys;
-import io.flotilla.shards.format.SearchQuery;
 import io.flotilla.shards.format.Settlement;
 import io.flotilla.shards.format.ShardLimits;
 import io.flotilla.shards.format.ShardState;
@@ -28,29 +21,24 @@ import io.flotilla.shards.partition.CallWatch;
 import io.flotilla.shards.partition.Calls;
 import io.flotilla.shards.partition.Deadlines;
 import io.flotilla.shards.partition.EventTable;
+import io.flotilla.shards.partition.HandledEvent;
 import io.flotilla.shards.partition.HiddenRows;
 import io.flotilla.shards.partition.HiddenTotals;
 import io.flotilla.shards.partition.Inbox;
 import io.flotilla.shards.partition.Inspection;
-import io.flotilla.shards.partition.KeyScans;
 import io.flotilla.shards.partition.MeasuredWrites;
-import io.flotilla.shards.partition.MustWait;
-import io.flotilla.shards.partition.OrderedScan;
 import io.flotilla.shards.partition.Outbox;
-import io.flotilla.shards.partition.OutsideLimits;
-import io.flotilla.shards.partition.PageLookups;
 import io.flotilla.shards.partition.ParkedMessages;
 import io.flotilla.shards.partition.PartitionUpdates;
-import io.flotilla.shards.partition.PartitionView;
 import io.flotilla.shards.partition.Queries;
 import io.flotilla.shards.partition.RecordedTimers;
 import io.flotilla.shards.partition.Renewal;
 import io.flotilla.shards.partition.Replays;
 import io.flotilla.shards.partition.Scope;
+import io.flotilla.shards.recording.HandlerHost;
 import io.flotilla.shards.recording.LeaderMachine;
 import io.flotilla.shards.recording.Preparer;
 import io.flotilla.shards.recording.QueryRunner;
-import io.flotilla.shards.recording.HandlerHost;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.CommandFailedException;
 import io.flotilla.statemachine.LeaderAware;
@@ -60,9 +48,7 @@ import io.flotilla.statemachine.TimedStateMachine;
 import io.flotilla.statemachine.managed.Preparation;
 import io.flotilla.statemachine.managed.Preparing;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -75,9 +61,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The state machine of a group with partitions. It checks ownership when a command, a timer or a query runs. */
 public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAware, Preparing {
-    private static final int MEASURED_RANGES = 8;
-    private static final int EXACT_BYTES = 1 << 20;
-
     /**
      * What a replica knows beside its log.
      *
@@ -126,7 +109,7 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
     @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     private record Decoded(byte @Nullable [] bytes, ShardState state) {}
 
-    private final Queries queries;
+    private final ShardLookups lookups;
     private final PartitionUpdates updates;
     private final Deadlines deadlines;
     private final Context context;
@@ -152,12 +135,12 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
         this.parked = context.work.parkedMessages();
         HandlerHost handlers = context.work.handlerHost();
         this.preparer = application instanceof LeaderMachine recorded
-                ? new Preparer(
-                        context.group, recorded, calls, handlers, context.work::onSlowTimer, context.wallClockMs)
+                ? new Preparer(context.group, recorded, calls, handlers, context.work::onSlowTimer, context.wallClockMs)
                 : null;
-        this.queries = application instanceof LeaderMachine recorded
+        Queries queries = application instanceof LeaderMachine recorded
                 ? new QueryRunner(context.group, recorded, calls, handlers)
                 : (query, partition) -> calls.lookUp(application, query, partition);
+        this.lookups = new ShardLookups(this, context, queries, calls, ages, parked);
     }
 
     @Override
@@ -183,6 +166,7 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
                 case USER, EXTENDED ->
                     updatePartition(Envelope.readHeader(opcode, in), in, recorded, command, measured(store));
                 case DELIVERED -> deleteEvents(in.rest(), command, store);
+                case HANDLED -> endEvents(in, command, measured(store));
                 case DELIVER -> deliver(Delivery.read(in), recorded, command, measured(store));
                 case SETTLE -> settle(Settlement.readAll(in), recorded, command, measured(store));
                 case FIRE -> fire(in, recorded, command, store);
@@ -272,83 +256,8 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
         if (query instanceof Preparation batch) {
             Objects.requireNonNull(preparer).prepare(batch, store, shared(store));
             return null;
-        } else if (query instanceof Outbox.Query outbox) {
-            return mayDeliver(store) ? Outbox.read(store, shared(store), outbox) : null;
-        } else if (query instanceof Renewal renewal) {
-            return renewal.existingIn(store);
-        } else if (query instanceof LargeKeys.Query sizes) {
-            return sizes.run(store, shared(store));
-        } else if (query instanceof Inspection.Query) {
-            return query == Inspection.Query.OLDEST ? inspection(store).oldest() : warnings(store);
         }
-        return answer(new Wire.Reader(query instanceof byte[] bytes ? bytes : new byte[0]), store);
-    }
-
-    private byte @Nullable [] answer(Wire.Reader in, ReadView store) throws Exception {
-        try {
-            int kind = in.unsignedByte();
-            Opcode opcode = Opcode.of(kind);
-            if (opcode == null) {
-                throw Opcode.unknown(kind);
-            } else if (opcode.isRefusedInHold() && shared(store).isHeld()) {
-                return Envelope.refusal();
-            } else if (opcode.access().clients() == Opcode.Clients.WITH_KEY_ACCESS
-                    && shared(store).contradicts(preparesCommands())) {
-                return Envelope.unsupported(LeaderMachine.otherKind(preparesCommands()));
-            }
-            return switch (opcode) {
-                case USER -> lookUpPartition(in, store);
-                case LIST -> list(in.bytes(), (int) in.number(1, ShardLimits.MAX_PAGE_KEYS), store);
-                case FIND -> find(FindQuery.read(in), store);
-                case SEARCH -> search(SearchQuery.read(in), store);
-                case STATE -> Envelope.answer(current(store).encode());
-                case REPORT -> Envelope.answer(report(store).encode());
-                case PAGE -> page(in.number(), in.position(), in.count(), in.count(), store);
-                case EVENTS ->
-                    mayDeliver(store) ? Envelope.answer(EventTable.read(store, shared(store), in)) : Envelope.refusal();
-                case KEY -> inspectKey(in.key(), in.bytes(), (int) in.number(1, ShardLimits.MAX_PAGE_KEYS), store);
-                case BACKLOG ->
-                    Envelope.answer(
-                            inspection(store).backlog(BacklogQuery.read(in)).encode());
-                case RECEIVER -> receiver(store);
-                case TOTALS -> Envelope.answer(HiddenTotals.read(store).encode());
-                case EXTENDED,
-                        DELIVERED,
-                        DELIVER,
-                        SETTLE,
-                        ACKNOWLEDGE,
-                        SKIP,
-                        FIRE,
-                        RENEW,
-                        RESIZE,
-                        ACCEPT_LOSS,
-                        REPLACE,
-                        RECONCILE,
-                        SURVIVORS,
-                        EXPECT,
-                        BEGIN,
-                        CANCEL,
-                        GIVE,
-                        TAKE,
-                        DROP,
-                        RETIRE,
-                        FENCE,
-                        RESOLVE,
-                        ENABLE,
-                        UPGRADE,
-                        HOLD,
-                        SET_CLOCK,
-                        RAISE_FORMAT,
-                        MARK_SIZE,
-                        RECORD_CALLS,
-                        RECORDED,
-                        FORGET_RELEASES -> throw Opcode.unknown(kind);
-            };
-        } catch (Wire.Malformed e) {
-            return Envelope.error(String.valueOf(e.getMessage()));
-        } catch (MustWait e) {
-            return Envelope.refusal(); // the router sends it again
-        }
+        return lookups.answer(query, store);
     }
 
     @Override
@@ -440,16 +349,6 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
         return Result.of(skipped ? 1 : 0);
     }
 
-    private Inspection inspection(ReadView store) {
-        return new Inspection(context.group, store, ages, calls, context.work::errorOf, parked);
-    }
-
-    private byte @Nullable [] inspectKey(byte[] key, byte[] from, int limit, ReadView store) {
-        return serves(store, RowKeys.hash(key))
-                ? Envelope.answer(inspection(store).key(key, from, limit).encode())
-                : Envelope.refusal();
-    }
-
     private Scope scope(Command entry, MeasuredWrites store, HiddenRows hidden) {
         return new Scope(replica, entry, shared(store), store, hidden);
     }
@@ -466,6 +365,9 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
         }
         if (hidden.hasMessages()) {
             context.work.onMessages();
+        }
+        if (hidden.hasReturns()) {
+            context.work.onReturnKept();
         }
     }
 
@@ -525,6 +427,20 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
     private Result deleteEvents(byte[] receipts, Command entry, WriteView store) {
         HiddenRows hidden = new HiddenRows(store, entry);
         EventTable.delete(store, hidden, receipts);
+        finish(entry, hidden);
+        return new Result(0, Envelope.answer(new byte[0]));
+    }
+
+    private Result endEvents(Wire.Reader in, Command entry, MeasuredWrites store) {
+        ShardState state = shared(store);
+        if (!Opcode.HANDLED.isEnabledIn(state)) {
+            return apply(Step.decode(Opcode.HANDLED.code(), in), entry, store); // an unknown kind, as in release 0.10
+        } else if (state.reconciledRepairs != Envelope.repairsOf(entry.term())) {
+            return Result.of(Envelope.refusal());
+        }
+        HiddenRows hidden = new HiddenRows(store, entry);
+        Scope scope = scope(entry, store, hidden);
+        HandledEvent.readAll(in).forEach(each -> each.apply(scope));
         finish(entry, hidden);
         return new Result(0, Envelope.answer(new byte[0]));
     }
@@ -592,117 +508,15 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
         return new Result(0, Envelope.answer(state.encode()));
     }
 
-    private byte @Nullable [] lookUpPartition(Wire.Reader in, ReadView store) throws Exception {
-        byte[] key = Envelope.readHeader(Opcode.USER, in).key();
-        long hash = RowKeys.hash(key);
-        if (!serves(store, hash)) {
-            return Envelope.refusal();
-        }
-        PartitionView partition = new PartitionView(store, RowKeys.prefix(hash, key));
-        try {
-            return Envelope.answer(queries.lookUp(in.rest(), partition));
-        } catch (FlotillaException.Rejected | FlotillaException.Unsupported | OutsideLimits e) {
-            if (preparer == null) {
-                throw e;
-            }
-            return LeaderMachine.resultOf(e);
-        }
-    }
-
-    private byte @Nullable [] list(byte[] from, int limit, ReadView store) {
-        Wire.require(RowKeys.hasHash(from), "its cursor is not from a page");
-        return serves(store, RowKeys.hashOf(from))
-                ? Envelope.answer(KeyScans.list(store, shared(store), from, limit))
-                : Envelope.refusal();
-    }
-
-    private byte @Nullable [] find(FindQuery query, ReadView store) {
-        return serves(store, query.from())
-                ? Envelope.answer(KeyScans.find(
-                        store,
-                        shared(store),
-                        query,
-                        new PageLookups(queries, calls),
-                        context.readableKeys.apply(query),
-                        context.maxAnswerBytes.getAsInt()))
-                : Envelope.refusal();
-    }
-
-    private byte @Nullable [] search(SearchQuery query, ReadView store) {
-        return serves(store, query.find().from())
-                ? OrderedScan.run(
-                        store,
-                        shared(store),
-                        query,
-                        new PageLookups(queries, calls),
-                        context.readableKeys.apply(query.find()),
-                        context.maxAnswerBytes.getAsInt())
-                : Envelope.refusal();
-    }
-
-    private boolean mayDeliver(ReadView store) {
-        ShardState state = shared(store);
-        return state.reconciledRepairs == context.repairs.getAsInt()
-                && !state.isHeld()
-                && !state.contradicts(preparesCommands());
-    }
-
-    private byte @Nullable [] receiver(ReadView store) {
-        Receiver receiver = Receiver.of(shared(store), context.repairs.getAsInt(), HiddenTotals.read(store).fence, 0);
-        return Envelope.answer(receiver.write(Opcode.RECEIVER.writer()).toBytes());
-    }
-
-    private byte @Nullable [] page(long move, long from, int offset, int pageBytes, ReadView store) {
-        ShardState state = current(store);
-        return state.isIn(move, ShardState.Role.SOURCE) && state.dropped == from && from < state.given
-                ? Envelope.answer(
-                        RowTransfer.read(store, state, offset, pageBytes).encode())
-                : Envelope.refusal();
-    }
-
-    /** Hashes are uniform, so the widest ranges tell the size of all. */
-    private Report report(ReadView store) {
-        ShardState state = current(store);
-        long bytes = 0;
-        long sampled = 0;
-        List<Range> ranges = new ArrayList<>(state.owned.of(Ranges.IN));
-        ranges.sort(Comparator.comparingLong(range -> range.from() - range.to()));
-        for (int i = 0; i < ranges.size() && (i < MEASURED_RANGES || bytes < EXACT_BYTES); i++) {
-            Range range = ranges.get(i);
-            bytes += store.estimateBytes(RowKeys.start(range.from()), RowKeys.start(range.to()));
-            sampled += range.to() - range.from();
-        }
-        double scale = state.owned.sizeOf(Ranges.IN) / (double) Math.max(1, sampled);
-        HiddenTotals totals = HiddenTotals.read(store);
-        ShardStatus.Hidden hidden = totals.toStatus();
-        return new Report(
-                state.encode(),
-                Math.max(hidden.bytes(), (long) (bytes * scale)),
-                context.work.obstacle(),
-                state.hasFeatures() ? hidden : null,
-                totals.usesMessages,
-                warnings(store));
-    }
-
-    /** The warnings contain no application data. */
-    private List<String> warnings(ReadView store) {
-        List<String> lines = new ArrayList<>(context.work.warnings());
-        lines.addAll(inspection(store).warnings());
-        return lines;
-    }
-
-    private boolean serves(ReadView store, long hash) {
-        return shared(store).serves(hash, context.repairs.getAsInt());
-    }
-
-    private ShardState current(ReadView store) {
+    /** A copy of the stored state, with the local repair count. */
+    ShardState current(ReadView store) {
         ShardState state = ShardState.decode(store.get(RowKeys.state()));
         state.repairs = context.repairs.getAsInt();
         return state;
     }
 
     /** The stored state, which the caller must not change. */
-    private ShardState shared(ReadView store) {
+    ShardState shared(ReadView store) {
         byte[] bytes = store.get(RowKeys.state());
         Decoded last = decoded;
         if (!Arrays.equals(bytes, last.bytes)) {

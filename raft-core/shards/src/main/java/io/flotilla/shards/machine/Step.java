@@ -88,6 +88,7 @@ public sealed interface Step {
                     RECONCILE,
                     SURVIVORS,
                     RECORDED,
+                    HANDLED,
                     SEARCH -> throw Opcode.unknown(kind);
         };
     }

@@ -73,7 +73,7 @@ public record SourceDriver(
         CompletableFuture<?> spare = requireRoom(source.peer);
         return answered.thenCompose(target -> requireFeatures(source, target))
                 .thenCompose(target -> requireFormat3(source, target))
-                .thenCompose(target -> requireFormat4(source, target))
+                .thenCompose(target -> requireLaterFormat(source, target))
                 .thenCompose(target -> requireRecording(source, target))
                 .thenCompose(target -> requireVersion(source.peer, version)
                         .thenCompose(any -> spare)
@@ -94,10 +94,11 @@ public record SourceDriver(
                         .thenApply(upgraded -> requireTarget(source, upgraded));
     }
 
-    private CompletableFuture<ShardState> requireFormat4(ShardState source, ShardState target) {
-        return !source.isFormat4() || target.isFormat4()
+    private CompletableFuture<ShardState> requireLaterFormat(ShardState source, ShardState target) {
+        return target.laterFormat >= source.laterFormat
                 ? completedFuture(target)
-                : Adoption.raiseFormat(host, calls, source.peer).thenApply(raised -> requireTarget(source, raised));
+                : Adoption.raiseFormat(host, calls, source.peer, source.laterFormat)
+                        .thenApply(raised -> requireTarget(source, raised));
     }
 
     private CompletableFuture<ShardState> requireRecording(ShardState source, ShardState target) {

@@ -14,13 +14,14 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** The query that reads a group's undelivered events, and the command that deletes delivered ones. */
 public final class EventTable {
     public static final int MAX_PAGE_EVENTS = 1_000;
 
     private static final int PAGE_BYTES = 256 << 10;
-    private static final int RECEIPT_BYTES = HiddenKeys.ARRIVAL_BYTES + HiddenKeys.EVENT_ID_BYTES;
+    static final int RECEIPT_BYTES = HiddenKeys.ARRIVAL_BYTES + HiddenKeys.EVENT_ID_BYTES;
     private static final int FORMAT_3_BYTES = HiddenKeys.EVENT_ID_BYTES + 3 * Long.BYTES;
 
     /**
@@ -120,14 +121,21 @@ public final class EventTable {
         Wire.require(receipts.length % RECEIPT_BYTES == 0, "it ends early");
         for (int start = 0; start < receipts.length; start += RECEIPT_BYTES) {
             byte[] receipt = Arrays.copyOfRange(receipts, start, start + RECEIPT_BYTES);
-            byte[] row = store.get(HiddenKeys.arrivalEntry(Arrays.copyOf(receipt, HiddenKeys.ARRIVAL_BYTES)));
-            if (row != null) {
-                byte[] value = Objects.requireNonNull(store.get(row));
-                if (Arrays.equals(receiptOf(row, value), receipt)) {
-                    hidden.remove(row, value);
-                }
+            ReadView.Entry event = find(store, receipt);
+            if (event != null) {
+                hidden.remove(event.key(), event.value());
             }
         }
+    }
+
+    /** The row of the event with this arrival and this id; null if the group no longer has it. */
+    static ReadView.@Nullable Entry find(ReadView store, byte[] receipt) {
+        byte[] row = store.get(HiddenKeys.arrivalEntry(Arrays.copyOf(receipt, HiddenKeys.ARRIVAL_BYTES)));
+        if (row == null) {
+            return null;
+        }
+        byte[] value = Objects.requireNonNull(store.get(row));
+        return Arrays.equals(receiptOf(row, value), receipt) ? new ReadView.Entry(row, value) : null;
     }
 
     /**

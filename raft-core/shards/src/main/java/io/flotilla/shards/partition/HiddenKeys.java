@@ -160,12 +160,17 @@ public final class HiddenKeys {
     public static byte[] entry(byte[] row, byte[] value) {
         return switch (kind(row)) {
             case EVENT -> arrivalEntry(name(row));
-            case MESSAGE -> join(outboxStart(StoredMessage.toHashOf(value)), row);
+            case MESSAGE -> outboxEntry(row, value);
             case RETURNED -> messageEntry(name(row));
             case TERM -> termEntry(value.length == 0 ? TERMS : SORTED_TERMS, name(row), prefixOf(row));
             case TIMER -> deadlineEntry(StoredTimer.isLayoutOf(value) ? TIMERS : DEADLINES, deadline(value), row);
             default -> deadlineEntry(DEADLINES, deadline(value), row);
         };
+    }
+
+    /** For a returned message, which has no such entry, it only names the message. */
+    static byte[] outboxEntry(byte[] row, byte[] value) {
+        return join(outboxStart(StoredMessage.toHashOf(value)), row);
     }
 
     /** The value of that entry. */

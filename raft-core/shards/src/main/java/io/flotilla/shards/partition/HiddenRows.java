@@ -37,6 +37,7 @@ public final class HiddenRows {
     private int arrivals;
     private boolean hasEvents;
     private boolean hasMessages;
+    private boolean hasReturns;
 
     public HiddenRows(WriteView store, Command entry) {
         this.store = store;
@@ -51,6 +52,11 @@ public final class HiddenRows {
     /** Whether this entry may have stored a message. */
     public boolean hasMessages() {
         return hasMessages;
+    }
+
+    /** Whether this entry may have stored a returned message. */
+    public boolean hasReturns() {
+        return hasReturns;
     }
 
     /** Starts to store the totals of format 3. */
@@ -98,6 +104,7 @@ public final class HiddenRows {
             store.put(second.key(), second.value());
         }
         hasEvents |= HiddenKeys.kind(row) == HiddenKeys.EVENT;
+        hasReturns |= HiddenKeys.kind(row) == HiddenKeys.RETURNED;
         hasMessages |= HiddenKeys.kind(row) == HiddenKeys.MESSAGE || HiddenKeys.kind(row) == HiddenKeys.RETURNED;
         HiddenTotals totals = totals();
         if (totals.requestIds == 0) {
@@ -158,15 +165,27 @@ public final class HiddenRows {
     /**
      * Ends the return of a refused message.
      *
+     * @param row of the pending message, or of the kept one that has waited for a handler
      * @param keptFor the refusal, if the partition keeps the message; null if the application has handled it
      */
-    void endReturn(byte[] row, byte[] value, @Nullable String keptFor) {
+    void endReturn(byte[] row, byte[] value, @Nullable String keptFor, boolean awaitsHandler) {
         StoredMessage message = StoredMessage.decode(value);
-        replace(row, value, message.toRelease().encode());
+        boolean wasKept = HiddenKeys.kind(row) == HiddenKeys.RETURNED;
+        if (wasKept) {
+            remove(row, value);
+        } else {
+            replace(row, value, message.toRelease().encode());
+        }
         if (keptFor != null) {
             add(
-                    HiddenKeys.row(RowKeys.hashOf(row), HiddenKeys.routingKey(row), HiddenKeys.RETURNED, nextArrival()),
-                    message.returnedFor(keptFor).encode());
+                    wasKept
+                            ? row
+                            : HiddenKeys.row(
+                                    RowKeys.hashOf(row),
+                                    HiddenKeys.routingKey(row),
+                                    HiddenKeys.RETURNED,
+                                    nextArrival()),
+                    message.returnedFor(keptFor, awaitsHandler).encode());
         }
     }
 

@@ -8,7 +8,9 @@ import io.flotilla.shards.ShardItem;
 import io.flotilla.shards.format.BacklogQuery;
 import io.flotilla.shards.format.ItemPage;
 import io.flotilla.shards.format.Origin;
+import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.RowKeys;
+import io.flotilla.shards.format.Wire;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -38,6 +40,7 @@ public record Inspection(
     private static final long MAX_READ_BYTES = 8 << 20;
     private static final int MAX_PAGE_ITEMS = 256;
     private static final int SHOWN_TIMERS = 3;
+    private static final int COUNTED_TIMERS = 1_000;
     private static final int SHOWN_FAILED_TIMERS = 20;
     private static final int SEARCHED_DEADLINES = 2_000;
 
@@ -110,7 +113,21 @@ public record Inspection(
                 countsAll);
     }
 
+    /** Its cursor is a hash. */
+    private ItemPage failedTimersOfType(BacklogQuery query) {
+        long from = query.from().length == 0 ? 0 : new Wire.Reader(query.from()).number(0, Ranges.END - 1);
+        List<byte[]> rows = new ArrayList<>();
+        long next = RecordedTimers.failedOfType(store, query.id(), from, Math.min(query.limit(), MAX_PAGE_ITEMS), rows);
+        byte[] cursor = next == Ranges.END
+                ? NOTHING
+                : ByteBuffer.allocate(Long.BYTES).putLong(next).array();
+        return new ItemPage(group, rows.stream().map(this::failedTimer).toList(), cursor, List.of(), true);
+    }
+
     public ItemPage backlog(BacklogQuery query) {
+        if (query.id().contains("/")) {
+            return failedTimersOfType(query);
+        }
         List<ShardItem> items = new ArrayList<>();
         if (query.withDelays()) {
             items.addAll(calls.busyKeys());
@@ -182,7 +199,13 @@ public record Inspection(
         lines.replaceAll(line -> line + "; flotilla events names its key");
         calls.busyWarning().ifPresent(lines::add);
         lines.addAll(HiddenTotals.read(store).postponed.warnings(store));
-        for (byte[] row : RecordedTimers.failed(store, SHOWN_TIMERS)) {
+        List<byte[]> failed = RecordedTimers.failed(store, COUNTED_TIMERS);
+        if (failed.size() > SHOWN_TIMERS) {
+            lines.add(
+                    (failed.size() == COUNTED_TIMERS ? "at least " : "") + failed.size()
+                            + " keys have a failed timer; deploy a fix, or give them up with flotilla events --skip KIND/RECORD");
+        }
+        for (byte[] row : failed.subList(0, Math.min(SHOWN_TIMERS, failed.size()))) {
             lines.add("a timer of key " + RowKeys.describe(HiddenKeys.routingKey(row))
                     + " has failed, and is retried; deploy a fix, or see flotilla events");
         }

@@ -260,14 +260,22 @@ public final class Outbox {
         }
     }
 
-    /** The value of the message or release record that a settlement concerns; null if the group no longer has it. */
+    /**
+     * The value of the message, the release record or the {@linkplain UnhandledReturns unhandled return} that a settlement
+     * concerns; null if the group no longer has it.
+     */
     public static byte @Nullable [] valueOf(Settlement settlement, ReadView store, ShardState state) {
         byte[] row = settlement.row();
         byte[] value = RowKeys.hasHash(row) && HiddenKeys.isHidden(row) && state.owns(RowKeys.hashOf(row))
                 ? store.get(row)
                 : null;
-        StoredMessage message =
-                value != null && HiddenKeys.kind(row) == HiddenKeys.MESSAGE ? StoredMessage.decode(value) : null;
+        boolean isKept = value != null
+                && HiddenKeys.kind(row) == HiddenKeys.RETURNED
+                && !settlement.refusal().isEmpty()
+                && StoredMessage.decode(value).awaitsHandler();
+        StoredMessage message = isKept || (value != null && HiddenKeys.kind(row) == HiddenKeys.MESSAGE)
+                ? StoredMessage.decode(Objects.requireNonNull(value))
+                : null;
         return message != null && message.id().equals(settlement.id()) && message.released() == settlement.released()
                 ? value
                 : null;

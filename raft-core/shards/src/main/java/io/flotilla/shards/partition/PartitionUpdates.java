@@ -91,7 +91,7 @@ public record PartitionUpdates(PartitionMachine application, CallWatch watch) im
             scope.hidden.rollbackToSavepoint();
         }
         if (!partition.mustWait()) {
-            scope.hidden.endReturn(row, value, handled ? null : reason);
+            scope.hidden.endReturn(row, value, handled ? null : reason, false);
         }
     }
 

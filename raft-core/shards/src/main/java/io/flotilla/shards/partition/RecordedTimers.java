@@ -1,5 +1,7 @@
 package io.flotilla.shards.partition;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.Opcode;
@@ -193,6 +195,35 @@ public final class RecordedTimers {
             from = ReadView.prefixEnd(HiddenKeys.queueStart(row));
         }
         return rows;
+    }
+
+    /**
+     * Adds the rows of the failed timers of one type, from a hash on. Returns the hash at which the search continues.
+     *
+     * @param type the kind of an entity, a slash, and the name of a record
+     */
+    static long failedOfType(ReadView store, String type, long fromHash, int limit, List<byte[]> rows) {
+        String kind = type.substring(0, type.indexOf('/') + 1);
+        String record = type.substring(kind.length()) + "/";
+        byte[] end = ReadView.prefixEnd(HiddenKeys.queuesStart());
+        byte[] from = HiddenKeys.queuesOf(fromHash);
+        long lastHash = -1;
+        for (int searched = 0; ; searched++) {
+            List<ReadView.Entry> head = store.scan(from, end, 1);
+            if (head.isEmpty()) {
+                return Ranges.END;
+            }
+            byte[] row = head.get(0).value();
+            if ((rows.size() >= limit || searched >= MAX_SEARCHED) && RowKeys.hashOf(row) != lastHash) {
+                return RowKeys.hashOf(row);
+            } else if (new String(HiddenKeys.routingKey(row), UTF_8).startsWith(kind)
+                    && (new String(HiddenKeys.name(row), UTF_8) + "/").startsWith(record)
+                    && StoredTimer.decode(valueOf(store, row)).failures() > 0) {
+                rows.add(row);
+            }
+            lastHash = RowKeys.hashOf(row);
+            from = Objects.requireNonNull(ReadView.prefixEnd(HiddenKeys.queueStart(row)));
+        }
     }
 
     /** The id by which an operator skips a failed timer: its key's hash, and a digest of its row. */

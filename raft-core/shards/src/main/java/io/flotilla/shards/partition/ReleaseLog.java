@@ -40,6 +40,10 @@ public record ReleaseLog(WriteView store, HiddenRows hidden, boolean format4) {
         if (!format4) {
             return fence - SLOTS;
         }
+        return startInFormat4(store, fence);
+    }
+
+    public static long startInFormat4(ReadView store, long fence) {
         byte[] stored = store.get(HiddenKeys.releasesStart());
         return stored == null ? fence : ByteBuffer.wrap(stored).getLong();
     }

@@ -100,9 +100,10 @@ public final class Replays implements Calls {
     public void giveBack(Scope scope, byte[] row, byte[] value, String reason, int position) {
         byte[] result = replay(scope, RowKeys.hashOf(row), HiddenKeys.routingKey(row), position);
         if (result != null && Envelope.isFinal(result)) {
-            scope.hidden.endReturn(row, value, Envelope.isAnswer(result) ? null : reason);
+            boolean awaitsHandler = scope.state.isFormat5() && UnhandledReturns.isLackOfHandler(result);
+            scope.hidden.endReturn(row, value, Envelope.isAnswer(result) ? null : reason, awaitsHandler);
         } else if (result != null) {
-            parked.park(HiddenKeys.entry(row, value), Envelope.reasonOf(result));
+            parked.park(HiddenKeys.outboxEntry(row, value), Envelope.reasonOf(result));
         }
     }
 

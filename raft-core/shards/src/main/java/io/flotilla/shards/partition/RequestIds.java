@@ -59,12 +59,13 @@ public final class RequestIds {
         if (expiryMs > HiddenKeys.deadline(stored) && (same || scope.state.isFormat3())) {
             scope.hidden.postpone(row, stored, expiryMs);
         }
-        return !same
-                ? Result.of(Envelope.reusedId(scope.state.isFormat3()))
-                : new Result(
-                        ByteBuffer.wrap(stored).getLong(VALUE_OFFSET),
-                        stored.length == ANSWER_OFFSET
-                                ? null
-                                : Arrays.copyOfRange(stored, ANSWER_OFFSET, stored.length));
+        byte[] first = stored.length == ANSWER_OFFSET ? null : Arrays.copyOfRange(stored, ANSWER_OFFSET, stored.length);
+        if (same) {
+            return new Result(ByteBuffer.wrap(stored).getLong(VALUE_OFFSET), first);
+        }
+        return Result.of(
+                first != null && !Envelope.isAnswer(first) && scope.state.isFormat5()
+                        ? Envelope.reusedIdOfRejection(first)
+                        : Envelope.reusedId(scope.state.isFormat3()));
     }
 }

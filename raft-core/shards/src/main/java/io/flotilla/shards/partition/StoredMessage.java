@@ -12,12 +12,15 @@ import java.nio.ByteBuffer;
  * reason payload.
  *
  * @param released whether it is a release record, which has no payload
+ * @param version in a returned message of format 5, {@link #AWAITS_HANDLER} if no handler has seen it
  * @param reason empty unless the message has returned
  */
 @SuppressWarnings("ArrayRecordComponent") // instances are never compared
 public record StoredMessage(
         boolean released, long toHash, Origin id, int version, byte[] to, String reason, byte[] payload) {
     private static final int FIXED_BYTES = 1 + Integer.BYTES + Origin.BYTES + Integer.BYTES + 1 + Short.BYTES;
+
+    private static final int AWAITS_HANDLER = -1;
 
     static StoredMessage pending(Origin id, byte[] to, int version, byte[] payload) {
         return new StoredMessage(false, RowKeys.hash(to), id, version, to, "", payload);
@@ -55,8 +58,13 @@ public record StoredMessage(
         return new StoredMessage(true, toHash, id, 0, to, "", new byte[0]);
     }
 
-    StoredMessage returnedFor(String refusal) {
-        return new StoredMessage(false, toHash, id, version, to, refusal, payload);
+    StoredMessage returnedFor(String refusal, boolean awaitsHandler) {
+        return new StoredMessage(
+                false, toHash, id, awaitsHandler ? AWAITS_HANDLER : Math.max(0, version), to, refusal, payload);
+    }
+
+    boolean awaitsHandler() {
+        return version == AWAITS_HANDLER;
     }
 
     byte[] encode() {

@@ -37,7 +37,7 @@ final class CallRunner {
         this.group = group;
         this.watch = watch;
         this.host = host;
- this.slowCalls = host.slowCalls();
+        this.slowCalls = host.slowCalls();
         this.finished = finished;
         this.failures = new FailureLog(group, watch::nowMs);
     }

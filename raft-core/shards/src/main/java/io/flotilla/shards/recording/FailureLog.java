@@ -27,8 +27,9 @@ final class FailureLog {
         if (calls == 0) {
             return;
         }
-        String line =
-                "a {} of key {} has failed, and changed nothing; group {} has had {} such calls since the last error";
+        // Status names a failed message by its sender and its receiver.
+        String line = "a {} " + (kind == CallWatch.Kind.MESSAGE ? "to" : "of")
+                + " key {} has failed, and changed nothing; group {} has had {} such calls since the last error";
         try {
             LOG.error(line, kind.text(), RowKeys.describe(key), group, calls, failure);
         } catch (RuntimeException | StackOverflowError e) { // the exception's methods are user code

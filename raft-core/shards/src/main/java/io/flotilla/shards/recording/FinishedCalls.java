@@ -1,7 +1,7 @@
 package io.flotilla.shards.recording;
 
-import java.lang.ref.WeakReference;
 import io.flotilla.shards.partition.CallWatch;
+import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Map;

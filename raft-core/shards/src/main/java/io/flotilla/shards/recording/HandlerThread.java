@@ -1,8 +1,8 @@
 package io.flotilla.shards.recording;
 
-import java.util.function.Predicate;
 import io.flotilla.FlotillaException;
 import io.flotilla.shards.format.RowKeys;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Marks a thread while it runs a handler, and resets what the handler has changed on it. */

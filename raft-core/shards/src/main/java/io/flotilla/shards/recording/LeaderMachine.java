@@ -58,6 +58,14 @@ public interface LeaderMachine extends PartitionMachine {
     void takeBack(byte[] message, byte[] receiver, FlotillaException.Rejected reason, Recorder partition)
             throws Exception;
 
+    /** Whether the sender has a handler for this message if it returns. It runs no code of the application. */
+    boolean takesBack(byte[] sender, byte[] receiver, byte[] message);
+
+    /** The machine without the observers of a test. */
+    default LeaderMachine unwrapped() {
+        return this;
+    }
+
     // Only a group that does not record its calls reaches the following methods. They quarantine the replica.
 
     @Override

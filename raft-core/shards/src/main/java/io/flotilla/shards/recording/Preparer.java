@@ -15,6 +15,7 @@ import io.flotilla.shards.partition.HiddenTotals;
 import io.flotilla.shards.partition.Inbox;
 import io.flotilla.shards.partition.Outbox;
 import io.flotilla.shards.partition.RecordedTimers;
+import io.flotilla.shards.partition.ReleaseLog;
 import io.flotilla.shards.partition.RequestIds;
 import io.flotilla.shards.partition.StoredMessage;
 import io.flotilla.shards.recording.FinishedCalls.Input;
@@ -53,6 +54,8 @@ public final class Preparer {
     private final Runnable onSlowTimer;
     private long term;
     private long lastTicket;
+    /** Up to where the last entry of this term that shortens the {@link ReleaseLog} does so. It may be pending. */
+    private long forgottenFence;
 
     /** @param onSlowTimer is called when a slow timer has ended an entry, so that further timers may be due */
     public Preparer(
@@ -60,7 +63,7 @@ public final class Preparer {
             LeaderMachine application,
             CallWatch watch,
             HandlerHost host,
- Runnable onSlowTimer,
+            Runnable onSlowTimer,
             LongSupplier wallClockMs) {
         this.group = group;
         this.application = application;
@@ -78,6 +81,7 @@ public final class Preparer {
     public void prepare(Preparation batch, ReadView store, ShardState state) {
         if (batch.term() != term) {
             term = batch.term();
+            forgottenFence = 0;
             overlay.clear();
         }
         overlay.dropBefore(batch.oldestTicket());
@@ -128,6 +132,8 @@ public final class Preparer {
                 delivery(Delivery.read(in));
             } else if (opcode == Opcode.SETTLE && !state.isHeld()) {
                 settlements(Settlement.readAll(in));
+            } else if (opcode == Opcode.FORGET_RELEASES) {
+                forgottenFence = in.number();
             } else if (opcode == Opcode.FIRE) {
                 timers((int) Math.min(MAX_TIMERS, in.number(1, Integer.MAX_VALUE)));
             }
@@ -155,8 +161,7 @@ public final class Preparer {
         }
 
         private void delivery(Delivery attempt) {
-            if (attempt.items().stream().allMatch(item -> item.kind() == Delivery.Kind.RELEASE)
-                    || !Inbox.mayTake(attempt, group, state.reconciledRepairs, HiddenTotals.read(store))) {
+            if (attempt.items().stream().allMatch(item -> item.kind() == Delivery.Kind.RELEASE) || !mayTake(attempt)) {
                 return;
             }
             byte[] stripped = attempt.withoutPayloads().encode();
@@ -182,6 +187,13 @@ public final class Preparer {
                 }
             }
             draft.end();
+        }
+
+        private boolean mayTake(Delivery attempt) {
+            HiddenTotals totals = HiddenTotals.read(store);
+            return Inbox.mayTake(attempt, group, state.reconciledRepairs, totals)
+                    && attempt.fence() >= ReleaseLog.startInFormat4(store, totals.fence)
+                    && attempt.fence() >= Math.min(forgottenFence, totals.fence);
         }
 
         private void settlements(List<Settlement> all) {

@@ -25,7 +25,7 @@ public final class QueryRunner implements Queries {
         this.application = application;
         this.watch = watch;
         this.host = host;
- this.slowCalls = host.slowCalls();
+        this.slowCalls = host.slowCalls();
         this.failures = new FailureLog(group, watch::nowMs);
     }
 

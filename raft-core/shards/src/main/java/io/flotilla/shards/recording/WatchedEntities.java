@@ -52,6 +52,16 @@ public record WatchedEntities(LeaderMachine machine, BiConsumer<String, Throwabl
         return machine.lookup(query, partition);
     }
 
+    @Override
+    public boolean takesBack(byte[] sender, byte[] receiver, byte[] message) {
+        return machine.takesBack(sender, receiver, message);
+    }
+
+    @Override
+    public LeaderMachine unwrapped() {
+        return machine.unwrapped();
+    }
+
     private void watch(String what, Recorder partition, Call call) throws Exception {
         try {
             call.run();

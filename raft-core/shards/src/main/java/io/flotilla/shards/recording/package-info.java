@@ -1,7 +1,11 @@
 /**
- * Runs the application on a group's leader, and records what it reads and does. Nothing here decides what an entry
- * does: {@link io.flotilla.shards.partition.Replays} checks each recording again. Internal: it can change in any
- * release.
+ * Runs the application on a group's leader, and records what it reads and does. Preparing runs in the replica's apply
+ * task. A slow handler keeps that thread, and a watchdog in the scheduler's tasks ends its batch.
+ *
+ * <p>Invariant: nothing here decides what an entry does. {@link io.flotilla.shards.partition.Replays} checks each
+ * recording again.
+ *
+ * <p>Internal: this package can change in any release.
  */
 @NullMarked
 package io.flotilla.shards.recording;

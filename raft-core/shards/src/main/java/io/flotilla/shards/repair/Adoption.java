@@ -77,18 +77,22 @@ public final class Adoption {
                 });
     }
 
-    /** Fails unless every server that stays in the cluster has a format, 3 or 4. */
+    /** Fails unless every server that stays in the cluster has a format, 3 or later. */
     CompletableFuture<?> requireFormat(NodeHost host, int format) {
         return askAll(host).thenAccept(servers -> {
             for (Server server : servers) {
                 if (!server.answered || server.format < format) {
                     throw Failures.retryLater("server " + server.id
                             + (server.answered
-                                    ? " runs an earlier release than " + (format == 3 ? "0.9" : "0.10") + "; upgrade it"
+                                    ? " runs an earlier release than " + releaseOf(format) + "; upgrade it"
                                     : " does not answer; start it, or remove it"));
                 }
             }
         });
+    }
+
+    private static String releaseOf(int format) {
+        return format == 3 ? "0.9" : format == 4 ? "0.10" : "0.11";
     }
 
     /** Returns a random epoch or history, which is never 0. */
@@ -114,17 +118,27 @@ public final class Adoption {
                 });
     }
 
-    /** Keeps older hosts out of a group with format 3, and then turns on format 4. */
-    public static CompletableFuture<ShardState> raiseFormat(NodeHost host, ShardCalls calls, long group) {
+    /** Keeps older hosts out of a group with format 3, and then turns on format 4 or 5. */
+    public static CompletableFuture<ShardState> raiseFormat(NodeHost host, ShardCalls calls, long group, int format) {
         return host.groups()
                 .enableShardFormat4(group, calls.timeout())
-                .thenCompose(any -> calls.step(group, new Step.RaiseFormat(4).encode()))
+                .thenCompose(any -> format == 4
+                        ? completedFuture(group)
+                        : host.groups()
+                                .enableShardFormat5(group, calls.timeout())
+                                .thenApply(done -> group))
+                .thenCompose(any -> calls.step(group, new Step.RaiseFormat(format).encode()))
                 .thenApply(next -> {
-                    if (!next.isFormat4()) {
+                    if (next.format() < format) {
                         throw Failures.retryLater("group " + group + " has changed during its upgrade");
                     }
                     return next;
                 });
+    }
+
+    /** A service with a state machine gains nothing from format 5, and keeps its way back to release 0.10. */
+    int wantedFormat() {
+        return recordsCalls ? 5 : 4;
     }
 
     boolean recordsCalls() {

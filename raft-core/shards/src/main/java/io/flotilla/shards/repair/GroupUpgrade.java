@@ -22,8 +22,6 @@ public final class GroupUpgrade {
     /** Longer than the restart of a server. */
     private static final long WARN_AFTER_MS = 30_000;
 
-    private static final long FORMAT_BITS = GroupFeatures.SHARD_MESSAGES | GroupFeatures.SHARD_FORMAT_4;
-
     private record Wait(String reason, long sinceMs) {}
 
     private final long group;
@@ -46,7 +44,7 @@ public final class GroupUpgrade {
         Features features = adoption.features();
         GroupFeatures recorded = host.info(group).membership().features();
         boolean due = features.isDueAt(recorded.applicationVersion());
-        if (features.equals(Features.OFF) || (format == 4 && recorded.supports(FORMAT_BITS))) {
+        if (features.equals(Features.OFF) || (format >= adoption.wantedFormat() && recorded.supports(bitsOf(format)))) {
             wait = null;
             return completedFuture(LeaderTask.IDLE);
         } else if (format >= 2) {
@@ -80,8 +78,13 @@ public final class GroupUpgrade {
                 ? ""
                 : (format < 3
                                 ? "messages and consistent backups are not enabled"
-                                : "rejected messages do not return yet")
+                                : format == 3 ? "rejected messages do not return yet" : "events get no replies yet")
                         + ", because " + now.reason;
+    }
+
+    /** Whether the group is known to take replies to events. */
+    public boolean hasFormat5() {
+        return format >= 5;
     }
 
     public void stop() {
@@ -92,12 +95,13 @@ public final class GroupUpgrade {
     private CompletableFuture<?> upgrade(NodeHost host, ShardCalls calls, GroupFeatures recorded) {
         if (format >= 3 && !recorded.supports(GroupFeatures.SHARD_MESSAGES)) {
             return host.groups().enableShardMessages(group, calls.timeout());
-        } else if (format == 4) {
-            return host.groups().enableShardFormat4(group, calls.timeout());
-        } else if (format == 3) {
-            return supported(host, recorded.supports(GroupFeatures.SHARD_FORMAT_4), 4)
-                    .thenCompose(any -> Adoption.raiseFormat(host, calls, group))
-                    .thenRun(() -> format = 4);
+        } else if (format >= 4 && !recorded.supports(bitsOf(format))) {
+            return Adoption.raiseFormat(host, calls, group, format);
+        } else if (format >= 3) {
+            int next = format + 1;
+            return supported(host, recorded.supports(bitsOf(next)), next)
+                    .thenCompose(any -> Adoption.raiseFormat(host, calls, group, next))
+                    .thenAccept(state -> format = state.format());
         }
         return supported(host, recorded.supports(GroupFeatures.SHARD_MESSAGES), 3)
                 .thenCompose(any -> calls.state(group))
@@ -106,6 +110,13 @@ public final class GroupUpgrade {
                         : sharedHistory(calls)
                                 .thenCompose(history -> adoption.upgrade(host, calls, group, state, history)))
                 .thenAccept(state -> format = state.format());
+    }
+
+    /** The feature bits of a format from 4 on. */
+    private static long bitsOf(int later) {
+        return GroupFeatures.SHARD_MESSAGES
+                | GroupFeatures.SHARD_FORMAT_4
+                | (later >= 5 ? GroupFeatures.SHARD_FORMAT_5 : 0);
     }
 
     /** Once the membership has recorded a format, a server that is down is no reason to wait. */

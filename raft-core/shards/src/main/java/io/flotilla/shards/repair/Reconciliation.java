@@ -244,13 +244,20 @@ public record Reconciliation(NodeHost host, ShardCalls calls, int requiredVersio
             return required.thenCompose(any -> upgrade(group, states))
                     .thenCompose(any -> calls.state(group))
                     .thenCompose(
-                            now -> now.isFormat4() ? completedFuture(now) : Adoption.raiseFormat(host, calls, group))
+                            now -> now.isFormat4() ? completedFuture(now) : Adoption.raiseFormat(host, calls, group, 4))
                     .thenCompose(any -> Adoption.recordCalls(calls, group))
-                    .thenApply(any -> group);
+                    .thenCompose(now -> isNew ? tryFormat5(group) : completedFuture(group));
         }
         // If the upgrade must wait, the group's own task does it later.
         return required.thenCompose(any ->
                 completedFuture(group).thenCompose(id -> upgrade(id, states)).exceptionally(later -> group));
+    }
+
+    /** If a server lacks it, the group's own task turns it on later. */
+    private CompletableFuture<Long> tryFormat5(long group) {
+        return adoption.requireFormat(host, 5)
+                .thenCompose(any -> Adoption.raiseFormat(host, calls, group, 5))
+                .handle((state, later) -> group);
     }
 
     /** The resolution that follows gives the group its history. */
@@ -263,7 +270,7 @@ public record Reconciliation(NodeHost host, ShardCalls calls, int requiredVersio
                         .thenCompose(now -> now.hasFeatures()
                                 ? adoption.upgrade(host, calls, group, state, adoption.draw())
                                         .thenCompose(any -> adoption.requireFormat(host, 4))
-                                        .thenCompose(any -> Adoption.raiseFormat(host, calls, group))
+                                        .thenCompose(any -> Adoption.raiseFormat(host, calls, group, 4))
                                 : completedFuture(now))
                         .thenApply(any -> group);
     }

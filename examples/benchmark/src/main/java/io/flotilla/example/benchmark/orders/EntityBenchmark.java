@@ -21,7 +21,8 @@ import java.util.function.Supplier;
  * directory and the phases.
  */
 public final class EntityBenchmark {
-    private static final List<String> PHASES = List.of("rate", "latency", "hot", "throwing", "slow", "distant");
+    private static final List<String> PHASES =
+            List.of("rate", "latency", "hot", "throwing", "slow", "distant", "payments");
     private static final int SECONDS = Integer.getInteger("seconds", 10);
     private static final int WARM_SECONDS = Integer.getInteger("warmup", 60);
     private static final int STEADY_RATE = 1_000;
@@ -44,7 +45,7 @@ public final class EntityBenchmark {
         }
         for (int roundTripMs : new int[] {0, ROUND_TRIP_MS}) {
             List<String> own = phases.stream()
-                    .filter(phase -> phase.equals("distant") == (roundTripMs > 0))
+                    .filter(phase -> !phase.equals("payments") && phase.equals("distant") == (roundTripMs > 0))
                     .toList();
             if (own.isEmpty()) {
                 continue;
@@ -58,6 +59,11 @@ public final class EntityBenchmark {
                     drain(shop);
                 }
                 own.forEach(new EntityBenchmark(typed, entities)::run);
+            }
+        }
+        if (phases.contains("payments")) {
+            try (Shop shop = new Shop(Path.of(args[0], "payments"), true, 0, "-D" + ShopServer.PAYMENTS + "=true")) {
+                System.out.println("{\"bench\":\"payments\"," + Payments.measure(shop.load) + "}");
             }
         }
     }

@@ -37,10 +37,11 @@ final class Shop implements AutoCloseable {
     private final EntityClient<Stock> stocks;
     private long calls;
 
-    Shop(Path directory, boolean hasEntities, int roundTripMs) throws IOException {
+    Shop(Path directory, boolean hasEntities, int roundTripMs, String... serverFlags) throws IOException {
         this.hasEntities = hasEntities;
         List<String> flags =
                 new ArrayList<>(List.of("-XX:TieredStopAtLevel=4", "-D" + ShopServer.ENTITIES + "=" + hasEntities));
+        flags.addAll(List.of(serverFlags));
         int groups = roundTripMs > 0 ? 1 : 4; // distant servers get only the hot key
         flags.add("-D" + ShopServer.GROUPS + "=" + groups);
         ManagementFactory.getRuntimeMXBean().getInputArguments().stream()

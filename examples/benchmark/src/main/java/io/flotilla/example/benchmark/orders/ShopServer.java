@@ -26,6 +26,8 @@ public final class ShopServer {
     /** The system property that chooses the entities. */
     static final String ENTITIES = "benchmark.entities";
 
+    /** The system property that replaces the entities' sink by the handlers of {@link Payments}. */
+    static final String PAYMENTS = "benchmark.payments";
     /** The system property for the number of groups. */
     static final String GROUPS = "benchmark.groups";
 
@@ -44,10 +46,18 @@ public final class ShopServer {
                     ? ShardService.builder(
                                     stores,
                                     Entities.of(
-                                            new Order(TIME_TO_PAY), new Stock(), new Faulty(), new SlowKeys.Worker()))
-                            .sink(EmittedEvent.sink(event -> {
-                                var unused = event.as(Order.State.class).orElseThrow();
-                            }))
+                                            new Order(TIME_TO_PAY),
+                                            new Stock(),
+                                            new Faulty(),
+                                            new SlowKeys.Worker(),
+                                            new Payments.Payment()))
+                            .sink(
+                                    Boolean.getBoolean(PAYMENTS)
+                                            ? Payments.handlers()
+                                            : EmittedEvent.sink(event -> {
+                                                var unused = event.as(Order.State.class)
+                                                        .orElseThrow();
+                                            }))
                     : ShardService.builder(stores, () -> new Orders(TIME_TO_PAY, Model.CODEC))
                             .sink(EventSink.forEach(event -> Model.STATE.decode(event.payload())));
             try (var server = ShardServer.builder(

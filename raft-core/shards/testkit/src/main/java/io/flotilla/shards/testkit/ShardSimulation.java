@@ -177,8 +177,7 @@ public final class ShardSimulation {
                     seed,
                     first,
                     (build, time) -> ShardService.inMemory(() -> comparison.watch(build.machines()))
-                            .sink(batch -> sink.deliver(batch)
-                                    .thenRun(() -> batch.events().forEach(event -> events.add(event.id()))))
+                            .sink(WatchedSink.of(sink, event -> events.add(event.id())))
                             .scheduler(time)
                             .build());
         }

@@ -1,0 +1,21 @@
+package io.flotilla.entities;
+
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+
+/**
+ * Declares the events of an {@link Entity} whose records are not nested in it, as in {@code @Emits(Placed.class)}. The
+ * schema test and {@link EventHandlers} see only declared events. An entity can still emit another one, and the server
+ * then logs a warning.
+ *
+ * @since 0.11
+ */
+@Documented
+@Retention(RetentionPolicy.RUNTIME)
+@Target(ElementType.TYPE)
+public @interface Emits {
+    Class<? extends Event>[] value();
+}

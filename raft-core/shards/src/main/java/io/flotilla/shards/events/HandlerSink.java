@@ -1,0 +1,35 @@
+package io.flotilla.shards.events;
+
+import io.flotilla.shards.Event;
+import io.flotilla.shards.EventSink;
+import io.flotilla.shards.PartitionMachine;
+
+/** A sink that has a handler for each type of event. The service calls those, and not {@link #deliver}. */
+public interface HandlerSink extends EventSink {
+    /** The most keys whose handlers run at once on a server. */
+    int concurrency();
+
+    /** @throws io.flotilla.FlotillaException.InvalidRequest if the handlers do not fit the service's entities */
+    Routes routesFor(PartitionMachine entities);
+
+    /** Finds the handlers of one service. It runs no code of the application. Thread safe. */
+    @FunctionalInterface
+    interface Routes {
+        Route of(Event event);
+    }
+
+    /** What happens to one event. */
+    sealed interface Route {}
+
+    /** @param problem names the type of the event, and the remedy */
+    record Missing(String problem) implements Route {}
+
+    record Found(boolean replies, Handler handler) implements Route {}
+
+    /** Application code, which may block. */
+    @FunctionalInterface
+    interface Handler {
+        /** Returns the encoded reply, which the event's entity can handle; empty for none. */
+        byte[] handle(Event event) throws Exception;
+    }
+}

@@ -1,0 +1,97 @@
+package io.flotilla.shards.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.flotilla.entities.Entities;
+import io.flotilla.entities.EntityClient;
+import io.flotilla.shards.InMemoryShards;
+import io.flotilla.shards.ShardService;
+import io.flotilla.shards.testkit.Booking.Book;
+import io.flotilla.shards.testkit.Booking.Status;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+class BookingTest {
+    private static final Entities SERVICE = Entities.of(new Booking(), new Booking.Seat());
+
+    @Test
+    void secondBookingOfASeatIsChargedAndRefundedOnce() {
+        Provider provider = new Provider(() -> {});
+        var handlers = Booking.handlers(provider);
+        var memory = InMemoryShards.of(SERVICE);
+        var bookings = EntityClient.of(memory.shards(), Booking.class);
+        bookings.call("0", new Book("1A", 50)).join();
+        bookings.call("1", new Book("1A", 50)).join();
+        bookings.call("2", new Book("2A", Provider.LIMIT_CENTS + 1)).join();
+
+        for (int step = 0; step < 2; step++) { // the charges, and then the refund
+            assertThatThrownBy(() -> memory.deliverTo(handlers)).hasCauseInstanceOf(IOException.class);
+            memory.deliverTo(handlers);
+            memory.deliverMessages();
+        }
+
+        assertThat(statusesOf(bookings, 3)).containsExactlyInAnyOrder(Status.PAID, Status.REFUNDED, Status.DECLINED);
+        assertThat(provider.payments).hasSize(2);
+        assertThat(provider.refunds).hasSize(1);
+    }
+
+    /** The provider answers only once it has twenty calls at a time. */
+    @Test
+    @Tag("slow")
+    void blockedProviderHoldsNoOtherKeyAndARestartRepeatsNoCharge() {
+        CountDownLatch calls = new CountDownLatch(20);
+        Provider provider = new Provider(() -> {
+            calls.countDown();
+            await().atMost(Duration.ofMinutes(1)).until(() -> calls.getCount() == 0);
+        });
+        try (var cluster = LocalCluster.start(
+                3,
+                stores -> ShardService.builder(stores, SERVICE)
+                        .sink(Booking.handlers(provider))
+                        .build())) {
+            var bookings = EntityClient.of(cluster.shards(), Booking.class);
+            IntStream.range(0, 40)
+                    .mapToObj(i -> bookings.call("" + i, new Book("seat" + i % 30, 50)))
+                    .toList()
+                    .forEach(CompletableFuture::join);
+            cluster.restart("s1");
+
+            await().atMost(Duration.ofMinutes(1)).until(() -> provider.refunds.size() >= 10);
+            assertThat(statusesOf(bookings, 40))
+                    .filteredOn(Status.REFUNDED::equals)
+                    .hasSize(10);
+            await().atMost(Duration.ofMinutes(1))
+                    .until(() -> !statusesOf(bookings, 40).contains(Status.CHARGING));
+            assertThat(provider.payments).hasSize(40);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void simulationDeliversToTheHandlers() {
+        Provider provider = new Provider(() -> {});
+        var summary = ShardSimulation.of(
+                        SERVICE,
+                        (shards, random) -> EntityClient.of(shards, Booking.class)
+                                .call("b" + random.nextInt(200), new Book("1A", 50)))
+                .sink(Booking.handlers(provider))
+                .run(1);
+
+        assertThat(provider.refunds).hasSize(provider.payments.size() - 1);
+        assertThat(summary.events()).isEqualTo(provider.payments.size() + provider.refunds.size());
+    }
+
+    private static List<Status> statusesOf(EntityClient<Booking> bookings, int count) {
+        return IntStream.range(0, count)
+                .mapToObj(i -> bookings.query("" + i, new Booking.Get()).join().status())
+                .toList();
+    }
+}
