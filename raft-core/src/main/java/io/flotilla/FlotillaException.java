@@ -34,8 +34,9 @@ public abstract sealed class FlotillaException extends RuntimeException {
     }
 
     /**
-     * A key has run a command with other bytes under this request id. This call has changed nothing. The earlier command
-     * stays applied, unless it has a {@link #rejectionCode}. Do not send an applied command again under a new id.
+     * A key has run a command with other bytes under this request id. This call has changed nothing. The earlier
+     * command stays applied, unless it has a {@link #rejectionCode}. Do not send an applied command again under a new
+     * id.
      *
      * @since 0.9
      */

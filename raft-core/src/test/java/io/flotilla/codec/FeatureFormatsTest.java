@@ -367,7 +367,7 @@ class FeatureFormatsTest {
 
     @Test
     void applicationVersionIsInTheUpperHalfOfTheFeatures() {
-        assertThat(Handshake.groupFeatures(258)).isEqualTo(0x0000_0102_0cc4_cf00L);
+        assertThat(Handshake.groupFeatures(258)).isEqualTo(0x8000_0102_0cc4_cf00L);
         assertThat(Handshake.applicationVersion(0x8000_0102_ffff_ffffL)).isEqualTo(258);
     }
 

@@ -13,12 +13,13 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The codec of an entity's state or row. It writes all fields of the outermost record, so a row tells which fields its
- * writer had. It keeps the fields of a later build when it replaces a state. A row that has an unknown field, and lacks a
- * known one, is refused, because a renamed field would read as its default. Thread safe.
+ * writer had. It keeps the fields of a later build when it replaces a state. A row that has an unknown field, and lacks
+ * a known one, is refused, because a renamed field would read as its default. Thread safe.
  *
  * @hidden internal
  */
@@ -74,23 +75,28 @@ public final class RowJson<T> {
                 new Row(value, replaced == null ? Map.of() : (Map<String, String>) unknown.decode(replaced)));
     }
 
-    /** As {@link #decode}, but it also refuses a row in which a later build's field is not null. */
-    public T decodeWhole(byte[] json) {
+    /** @param onLaterField gets the refusal of {@link #encodeInPlaceOf} for this row, if there is one */
+    public T decode(byte[] json, Consumer<JsonCodecException> onLaterField) {
         try {
             return type.cast(strict.decode(json));
         } catch (JsonCodecException e) {
             if (!e.isUnknownName) {
                 throw e;
             }
-            var unused = withoutUnknown.decode(json);
-            return type.cast(tolerant.decode(json));
         }
+        T value = decode(json);
+        try {
+            var unused = withoutUnknown.decode(json);
+        } catch (JsonCodecException e) {
+            onLaterField.accept(e);
+        }
+        return value;
     }
 
     /**
      * Encodes a row of a collection. Its key may stand for something else by now, so it keeps no field of the old row.
      *
-     * @throws JsonCodecException also if {@link #decodeWhole} would refuse the fields of {@code replaced}
+     * @throws JsonCodecException also if {@code replaced} has a later build's field that is not null
      */
     public byte[] encodeInPlaceOf(T value, byte @Nullable [] replaced) {
         if (replaced != null) {

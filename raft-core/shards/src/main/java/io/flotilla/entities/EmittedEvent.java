@@ -50,7 +50,8 @@ public record EmittedEvent(io.flotilla.shards.Event raw) {
 
     /**
      * Returns the event if its record has the name of this one. Unknown fields are skipped. If two kinds declare events
-     * with one name, each record matches only its own kind, provided that this process has both entities. Otherwise check {@link #kind} too.
+     * with one name, each record matches only its own kind, provided that this process has both entities. Otherwise
+     * check {@link #kind} too.
      *
      * @throws JsonCodecException if the event does not fit the record, or has an unknown field and lacks a known one
      */

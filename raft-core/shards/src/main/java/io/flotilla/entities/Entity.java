@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code void on(Returned<M> returned, Context<S> context)} for a message that its receiver has rejected
  * </ul>
  *
- * <p>Java allows only one {@code on} for {@link Returned}. So a method with another name counts too, for a returned record that has no {@code on}.
+ * <p>Java allows only one {@code on} for {@link Returned}. So a method with another name counts too, for a returned
+ * record that has no {@code on}.
  *
  * <p>Only the leader of the id's group runs a command, a message or a timer, and the log carries its effects. So a
  * handler may use clocks, random numbers and settings, and a deploy may change it. <b>It can run more than once for a

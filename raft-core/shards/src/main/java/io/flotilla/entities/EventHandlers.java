@@ -11,16 +11,17 @@ import java.util.Objects;
  *
  * <pre>{@code
  * EventHandlers handlers = EventHandlers.builder()
- *         .reply(Booking.Charge.class, (charge, event) -> new Booking.Paid(provider.charge(event.id(), charge.cents())))
+ *         .reply(Booking.Charge.class, (charge, event) -> new Booking.Paid(provider.charge(event.id(), charge)))
  *         .on(Booking.Confirmed.class, (confirmed, event) -> mail.send(event.entityId()))
  *         .build();
  * ShardService service = ShardService.builder(stores, entities).sink(handlers).build();
  * }</pre>
  *
- * <p>Different ids run concurrently, on threads of the service. The events of one id run one at a time, in order. <b>A
- * handler runs at least once,</b> so pass {@link EmittedEvent#id} to the other system as its idempotency key. If it
- * throws or exceeds the sink's timeout, it runs again after a pause. An event without a handler waits, and status names
- * it. The later events of its id wait in both cases.
+ * <p>Different ids run concurrently, on threads of the service. The events of one id run one at a time, in order, but a
+ * former leader's repetition of an event can end after later ones. <b>A handler runs at least once,</b> so pass {@link
+ * EmittedEvent#id} to the other system as its idempotency key. If it throws or exceeds the sink's timeout, it runs
+ * again after a pause. An event without a handler waits, and status names it. The later events of its id wait in both
+ * cases.
  *
  * <p>Pass this object itself to the service or the test kit: {@link #deliver} throws, because it could store no reply.
  * Immutable and thread safe, and not to be implemented by applications.

@@ -161,6 +161,12 @@ final class KindModel {
         return eventsOf(event.getClass()).encode(event);
     }
 
+    long countEventsNamed(String stored) {
+        return events.stream()
+                .filter(each -> EntityJson.nameOf(each).equals(stored))
+                .count();
+    }
+
     boolean emits(Class<?> record) {
         return events.contains(record);
     }

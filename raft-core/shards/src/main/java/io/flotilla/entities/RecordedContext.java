@@ -1,6 +1,7 @@
 package io.flotilla.entities;
 
 import io.flotilla.json.EntityJson;
+import io.flotilla.json.JsonCodecException;
 import io.flotilla.shards.SortKey;
 import io.flotilla.shards.partition.OutsideLimits;
 import io.flotilla.shards.recording.Recorder;
@@ -8,11 +9,15 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** The {@link Context} of one call on the leader. */
 final class RecordedContext<S extends Record> extends StoredView<S> implements Context<S> {
     private final Recorder partition;
     private final Predicate<KindModel> isServed;
+
+    /** Why a row that this call has read must not be copied; null if there is no such row. */
+    private @Nullable JsonCodecException partlyRead;
 
     /** @param isServed whether the service has a kind */
     RecordedContext(KindModel kind, Entity<S> entity, String id, Recorder partition, Predicate<KindModel> isServed) {
@@ -45,18 +50,27 @@ final class RecordedContext<S extends Record> extends StoredView<S> implements C
     public <T extends Record> void put(Rows<T> rows, String key, T value) {
         Objects.requireNonNull(value, "the value of a row; call remove() to remove it");
         byte[] row = declared(rows).storedKey(key);
+        requireWholeReads();
         byte[] replaced = partition.get(row);
         partition.put(row, ofStored(() -> rows.json.encodeInPlaceOf(value, replaced)));
     }
 
-    /** A call that changes something could store the record under another key, without the fields of a later build. */
     @Override
     <T extends Record> T decodeRow(Rows<T> rows, byte[] json) {
-        return rows.json.decodeWhole(json);
+        return rows.json.decode(json, refusal -> partlyRead = refusal);
+    }
+
+    /** The call could store what it has read under another key, without the fields of a later build. */
+    private void requireWholeReads() {
+        JsonCodecException refusal = partlyRead;
+        if (refusal != null) {
+            throw unsupported(refusal);
+        }
     }
 
     @Override
     public void remove(Rows<?> rows, String key) {
+        requireWholeReads();
         partition.delete(declared(rows).storedKey(key));
     }
 

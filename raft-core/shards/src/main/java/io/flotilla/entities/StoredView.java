@@ -126,11 +126,13 @@ class StoredView<S extends Record> implements View<S> {
         try {
             return use.get();
         } catch (JsonCodecException e) {
-            throw EntityJson.isFromLaterBuild(e)
-                    ? new FlotillaException.Unsupported(
-                            "this build cannot read what another has stored: " + e.getMessage())
-                    : e;
+            throw EntityJson.isFromLaterBuild(e) ? unsupported(e) : e;
         }
+    }
+
+    static FlotillaException unsupported(JsonCodecException refusal) {
+        return new FlotillaException.Unsupported(
+                "this build cannot read what another has stored: " + refusal.getMessage());
     }
 
     /** The entity may return a constant, whose arrays and collections a handler would change for all ids. */

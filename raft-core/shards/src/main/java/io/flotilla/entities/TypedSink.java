@@ -61,12 +61,14 @@ final class TypedSink implements EventHandlers, HandlerSink {
                         + type.getName() + "; nest it in the entity that emits it, or name it there in @Emits");
             }
             for (KindModel kind : emitters) {
-                Route route = new Found(entry.replies, event -> run(entry, kind, new EmittedEvent(event)));
-                if (routes.put(kind.qualify(EntityJson.nameOf(type)), route) != null) {
+                if (kind.countEventsNamed(EntityJson.nameOf(type)) > 1) {
                     throw new FlotillaException.InvalidRequest(
                             "the kind " + kind.name + " has two events with the name " + EntityJson.nameOf(type)
-                                    + ", and each has a handler; rename one");
+                                    + ", which a handler cannot tell apart; rename one");
                 }
+                routes.put(
+                        kind.qualify(EntityJson.nameOf(type)),
+                        new Found(entry.replies, event -> run(entry, kind, new EmittedEvent(event))));
             }
         });
         return event -> {

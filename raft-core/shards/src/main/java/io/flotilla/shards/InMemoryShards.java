@@ -304,7 +304,8 @@ public final class InMemoryShards {
      *
      * <p>The replies of {@link io.flotilla.entities.EventHandlers} then wait for {@link #deliverMessages}.
      *
-     * @throws CompletionException if the sink fails; its batch stays undelivered. With event handlers, only the events of a key whose handler fails or is missing stay
+     * @throws CompletionException if the sink fails; its batch stays undelivered. With event handlers, only the events
+     *     of a key whose handler fails or is missing stay
      */
     public void deliverTo(EventSink sink) {
         if (sink instanceof HandlerSink handlers) {

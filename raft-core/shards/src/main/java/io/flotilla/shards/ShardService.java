@@ -582,7 +582,8 @@ public final class ShardService implements AutoCloseable {
         }
 
         /**
-         * Sets the receiver of events, such as {@link io.flotilla.entities.EventHandlers}. Without one they stay stored, and health reports that.
+         * Sets the receiver of events, such as {@link io.flotilla.entities.EventHandlers}. Without one they stay
+         * stored, and health reports that.
          */
         public Builder sink(EventSink events) {
             sink = Objects.requireNonNull(events, "events");

@@ -1,5 +1,6 @@
 package io.flotilla.spring;
 
+import io.flotilla.entities.Context;
 import io.flotilla.entities.Entity;
 import io.flotilla.entities.Returned;
 import java.lang.reflect.Method;
@@ -8,6 +9,7 @@ import java.util.Arrays;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.util.ReflectionUtils;
 
 /** A proxy's own fields are never set. A handler that it cannot pass on to its target would read settings as zero. */
 final class EntityProxies {
@@ -23,7 +25,7 @@ final class EntityProxies {
             for (Method method : each.getDeclaredMethods()) {
                 boolean isCalled = method.getName().equals("on")
                         || method.getName().equals("initialState")
-                        || isOtherHandler(method);
+                        || isOtherHandler(method, proxy.getSuperclass());
                 if (isCalled && !Modifier.isStatic(method.getModifiers()) && !canOverride(proxy, method)) {
                     throw new IllegalArgumentException(
                             "Spring's proxy cannot override " + method + "; make that method public and not final");
@@ -32,12 +34,14 @@ final class EntityProxies {
         }
     }
 
-    /** Whether it takes a returned message, and is no helper of an {@code on} in its class. */
-    private static boolean isOtherHandler(Method method) {
+    /** Whether it takes a returned message, and is no helper of an {@code on} of the entity. */
+    private static boolean isOtherHandler(Method method, Class<?> entity) {
         return method.getParameterCount() == 2
                 && !method.isSynthetic()
                 && method.getParameterTypes()[0] == Returned.class
-                && Stream.of(method.getDeclaringClass().getDeclaredMethods())
+                && method.getParameterTypes()[1] == Context.class
+                && method.getReturnType() == void.class
+                && Stream.of(ReflectionUtils.getAllDeclaredMethods(entity))
                         .noneMatch(other -> other.getName().equals("on")
                                 && Arrays.equals(other.getGenericParameterTypes(), method.getGenericParameterTypes()));
     }

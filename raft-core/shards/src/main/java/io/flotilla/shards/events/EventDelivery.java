@@ -24,6 +24,8 @@ public interface EventDelivery {
     /** Whether this server's application has paused the delivery. */
     boolean isPaused();
 
-    /** The last failure that keeps a key's events waiting; empty if there is none. It can have data of the application. */
+    /**
+     * The last failure that keeps a key's events waiting; empty if there is none. It can have data of the application.
+     */
     String errorOf(byte[] key);
 }

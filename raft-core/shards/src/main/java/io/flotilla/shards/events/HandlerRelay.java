@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,7 +30,8 @@ import org.slf4j.LoggerFactory;
  * for its turn among the server's calls. Thread safe.
  *
  * <p><b>Order.</b> A key's lane starts after its last handled event, and ends only when all events that the scan has
- * passed are handled or gone. Its replies and deletions enter the log in the order of its events.
+ * passed are handled or gone. It starts no event while a call for an earlier one still runs. Its replies and deletions
+ * enter the log in the order of its events.
  */
 public final class HandlerRelay implements EventDelivery {
     private static final Logger LOG = LoggerFactory.getLogger(HandlerRelay.class);
@@ -41,6 +43,8 @@ public final class HandlerRelay implements EventDelivery {
     private static final long GATHER_MS = 10;
     /** The pause of a key while its group is held or reconciled. */
     private static final long REFUSED_MS = 200;
+    /** The pause of a key that has caught up, and waits for a call that has timed out. */
+    private static final long BLOCKED_MS = 1_000;
 
     private final long group;
     private final EventRelay.Context context;
@@ -104,23 +108,25 @@ public final class HandlerRelay implements EventDelivery {
 
     @Override
     public synchronized String problem() {
-        List<ParkedKeys.Parked> failing = failingForLong();
-        // A missing handler is no outage, and must not hold up the deploy that adds it.
-        List<ParkedKeys.Parked> down = failing.stream()
-                .filter(key -> key.failingSinceMs > acceptedMs
-                        && Objects.requireNonNull(key.failure).cause() != null)
+        List<ParkedKeys.Parked> failing = failingForLong().stream()
+                .filter(key -> !awaitsDeploy(Objects.requireNonNull(key.failure)))
                 .toList();
-        String obstacle = scan.task.obstacleFor(EventRelay.STALLED_MS);
-        if (failing.size() >= MAX_KEYS || down.size() >= EventRelay.KEYS_OF_AN_OUTAGE) {
-            ParkedKeys.Parked first = failing.size() >= MAX_KEYS ? failing.get(0) : down.get(0);
-            obstacle = Objects.requireNonNull(first.failure).failure() + "; see flotilla events";
-        }
+        List<ParkedKeys.Parked> down = failing.size() >= MAX_KEYS
+                ? failing
+                : failing.stream()
+                        .filter(key -> key.failingSinceMs > acceptedMs)
+                        .toList();
+        String obstacle = down.size() >= EventRelay.KEYS_OF_AN_OUTAGE
+                ? Objects.requireNonNull(down.get(0).failure).failure() + "; see flotilla events"
+                : scan.task.obstacleFor(EventRelay.STALLED_MS);
         return obstacle.isEmpty() ? "" : "its events are not delivered: " + obstacle;
     }
 
     @Override
     public synchronized List<String> warnings() {
-        return ParkedKeys.describe(failingForLong());
+        return ParkedKeys.describe(failingForLong()).stream()
+                .map(line -> failingKeys < MAX_KEYS ? line : line + ". With so many keys, all events of the group wait")
+                .toList();
     }
 
     @Override
@@ -133,6 +139,11 @@ public final class HandlerRelay implements EventDelivery {
         Key own = keys.get(ByteBuffer.wrap(key));
         SinkCalls.Delivered failure = own == null ? null : own.range.failure;
         return failure == null ? "" : failure.detail();
+    }
+
+    /** A missing handler or format is no outage, and must not hold up the deploy that brings it. */
+    private static boolean awaitsDeploy(SinkCalls.Delivered outcome) {
+        return outcome.cause() == null && outcome.blamesKey();
     }
 
     private List<ParkedKeys.Parked> failingForLong() {
@@ -191,6 +202,8 @@ public final class HandlerRelay implements EventDelivery {
     private final class Key {
         final ParkedKeys.Parked range;
         final Lane lane;
+        /** The ids of the events whose handlers have not returned. A call that has timed out may still run. */
+        private final List<String> running = new CopyOnWriteArrayList<>();
 
         Key(ParkedKeys.Parked range) {
             this.range = range;
@@ -229,14 +242,23 @@ public final class HandlerRelay implements EventDelivery {
             }
             if (handlers.isEmpty()) {
                 return completedFuture(new SinkCalls.Delivered(0, obstacle, null, true, 0));
+            } else if (!running.stream().allMatch(page.events().get(0).id()::equals)) {
+                return completedFuture(new SinkCalls.Delivered(0, SinkCalls.STILL_BLOCKED, null, false, 0));
             }
             Event first = EventRelay.copyOf(page.events().get(0));
             Iterator<HandlerSink.Handler> next = handlers.iterator();
             Iterator<byte[]> receipts = page.receipts().iterator();
             // Each event is ended at once, so that its reply does not wait for the handler of the next one.
-            EachEvent each = new EachEvent(event -> deletions.addHandled(
-                    new HandledEvent(receipts.next(), next.next().handle(event))));
-            return lane.retry(each, page.events().subList(0, handlers.size()), range.blockedInSink)
+            EachEvent each = new EachEvent(event -> {
+                running.add(event.id());
+                try {
+                    deletions.addHandled(
+                            new HandledEvent(receipts.next(), next.next().handle(event)));
+                } finally {
+                    running.remove(event.id());
+                }
+            });
+            return lane.retry(each, page.events().subList(0, handlers.size()), range.blockedInSink, deletions::isFull)
                     .thenCompose(outcome -> giveUpIfDue(first, page.receipts().get(0), outcome));
         }
 
@@ -279,12 +301,14 @@ public final class HandlerRelay implements EventDelivery {
                     range.failure = null;
                 }
                 failingKeys += range.failure == null ? 0 : 1;
-                if (outcome.accepted() == page.events().size() && !page.full() && Arrays.equals(range.last, last)) {
+                boolean hasCaughtUp =
+                        outcome.accepted() == page.events().size() && !page.full() && Arrays.equals(range.last, last);
+                if (hasCaughtUp && running.isEmpty()) {
                     keys.remove(ByteBuffer.wrap(range.key));
                     lane.stop();
                 }
                 resumeScanIfDue();
-                return outcome.failure().isEmpty() ? 0 : range.dueMs - nowMs;
+                return hasCaughtUp ? BLOCKED_MS : outcome.failure().isEmpty() ? 0 : range.dueMs - nowMs;
             }
         }
 

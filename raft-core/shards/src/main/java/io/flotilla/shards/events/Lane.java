@@ -103,7 +103,21 @@ final class Lane {
     /** As {@link #deliver}, for a parked key; see {@link SinkCalls#retry}. */
     CompletableFuture<SinkCalls.Delivered> retry(
             @Nullable EventSink target, List<Event> events, AtomicInteger blockedOfKey) {
-        return context.sink().retry(target, events, context.shards().get(), blockedCalls, blockedOfKey, begin(events));
+        return retry(target, events, blockedOfKey, () -> false);
+    }
+
+    /** @param mustPause cancels the batch too */
+    CompletableFuture<SinkCalls.Delivered> retry(
+            @Nullable EventSink target, List<Event> events, AtomicInteger blockedOfKey, BooleanSupplier mustPause) {
+        BooleanSupplier cancelled = begin(events);
+        return context.sink()
+                .retry(
+                        target,
+                        events,
+                        context.shards().get(),
+                        blockedCalls,
+                        blockedOfKey,
+                        () -> cancelled.getAsBoolean() || mustPause.getAsBoolean());
     }
 
     /** Returns the cancellation of a batch with these events. */

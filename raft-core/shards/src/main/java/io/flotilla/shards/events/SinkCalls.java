@@ -42,7 +42,7 @@ public final class SinkCalls {
     private static final int MAX_RETRY_THREADS = MAX_THREADS_PER_KEY * MAX_THREADS_PER_TASK;
     private static final long WATCH_MS = 250;
     private static final long SLICE_MS = 1_000;
-    private static final String STILL_BLOCKED =
+    static final String STILL_BLOCKED =
             "earlier calls of the sink still block; give them a timeout, or restart this server";
 
     /**

@@ -120,7 +120,9 @@ public final class Envelope {
         return format3 ? marked(REUSED_ID, REUSED_ID_MESSAGE.getBytes(UTF_8)) : error(REUSED_ID_OF_FORMAT_2);
     }
 
-    /** As {@link #reusedId}, if the first call has got this {@link #rejection}. A client of release 0.10 ignores that. */
+    /**
+     * As {@link #reusedId}, if the first call has got this {@link #rejection}. A client of release 0.10 ignores that.
+     */
     public static byte[] reusedIdOfRejection(byte[] rejection) {
         return marked(
                 REUSED_ID, (AFTER_REJECTION + rejectionOf(reasonOf(rejection)).code()).getBytes(UTF_8));

@@ -38,7 +38,9 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Answers the queries of a {@link ShardMachine}. It checks ownership in the snapshot that a query reads. Thread safe. */
+/**
+ * Answers the queries of a {@link ShardMachine}. It checks ownership in the snapshot that a query reads. Thread safe.
+ */
 final class ShardLookups {
     private static final int MEASURED_RANGES = 8;
     private static final int EXACT_BYTES = 1 << 20;

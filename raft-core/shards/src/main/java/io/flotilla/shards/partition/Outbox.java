@@ -261,8 +261,8 @@ public final class Outbox {
     }
 
     /**
-     * The value of the message, the release record or the {@linkplain UnhandledReturns unhandled return} that a settlement
-     * concerns; null if the group no longer has it.
+     * The value of the message, the release record or the {@linkplain UnhandledReturns unhandled return} that a
+     * settlement concerns; null if the group no longer has it.
      */
     public static byte @Nullable [] valueOf(Settlement settlement, ReadView store, ShardState state) {
         byte[] row = settlement.row();

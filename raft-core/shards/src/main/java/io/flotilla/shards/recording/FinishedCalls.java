@@ -9,8 +9,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The results of one group's detached calls, until their next attempts take them. The key's other calls wait for a short
- * time, because they would change what the call has read. Replay checks such a recording like any other. Thread safe.
+ * The results of one group's detached calls, until their next attempts take them. The key's other calls wait for a
+ * short time, because they would change what the call has read. Replay checks such a recording like any other. Thread
+ * safe.
  */
 final class FinishedCalls {
     /** Callers, relays and timers all repeat a waiting call several times within this time. */

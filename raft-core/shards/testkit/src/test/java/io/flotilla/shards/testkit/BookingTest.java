@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.flotilla.entities.Entities;
 import io.flotilla.entities.EntityClient;
+import io.flotilla.entities.EventHandlers;
 import io.flotilla.shards.InMemoryShards;
 import io.flotilla.shards.ShardService;
 import io.flotilla.shards.testkit.Booking.Book;
@@ -14,7 +15,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -71,6 +75,40 @@ class BookingTest {
             await().atMost(Duration.ofMinutes(1))
                     .until(() -> !statusesOf(bookings, 40).contains(Status.CHARGING));
             assertThat(provider.payments).hasSize(40);
+        }
+    }
+
+    /** The first charge ignores its interrupt, as a read from a socket does. Its repetition succeeds at once. */
+    @Test
+    @Tag("slow")
+    void refundWaitsForAChargeThatHasTimedOutAndStillRuns() {
+        List<String> ends = new CopyOnWriteArrayList<>();
+        AtomicBoolean isFirst = new AtomicBoolean(true);
+        EventHandlers handlers = EventHandlers.builder()
+                .reply(Booking.Charge.class, (charge, event) -> {
+                    if (event.entityId().equals("second") && isFirst.getAndSet(false)) {
+                        new CompletableFuture<>()
+                                .completeOnTimeout(true, 3, TimeUnit.SECONDS)
+                                .join();
+                        ends.add("late charge");
+                    }
+                    return new Booking.Paid(event.id());
+                })
+                .on(Booking.Refund.class, (refund, event) -> ends.add("refund"))
+                .build();
+        try (var cluster = LocalCluster.start(
+                1,
+                stores -> ShardService.builder(stores, SERVICE)
+                        .sink(handlers)
+                        .sinkTimeout(Duration.ofSeconds(1))
+                        .build())) {
+            var bookings = EntityClient.of(cluster.shards(), Booking.class);
+            bookings.call("0", new Book("1A", 50)).join();
+            await().until(() -> statusesOf(bookings, 1).contains(Status.PAID));
+            bookings.call("second", new Book("1A", 50)).join();
+
+            await().atMost(Duration.ofMinutes(1)).until(() -> ends.size() == 2);
+            assertThat(ends).containsExactly("late charge", "refund");
         }
     }
 
