@@ -36,6 +36,7 @@ import io.flotilla.replica.Completions;
 import io.flotilla.report.GroupLog;
 import io.flotilla.request.Measurements;
 import io.flotilla.request.MessageLimits;
+import io.flotilla.request.OutOfMemoryExit;
 import io.flotilla.request.RequestMemory;
 import io.flotilla.snapshot.HostSnapshots;
 import io.flotilla.snapshot.MeteredWork;
@@ -297,6 +298,7 @@ public final class Engine {
         AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
         agentFailures.put(agent.roleName(), failure);
         return threads.start(agent, (dead, cause) -> {
+            OutOfMemoryExit.check(cause);
             failure.set(cause);
             LOG.error("agent {} died", dead.roleName(), cause);
         });

@@ -1,5 +1,6 @@
 package io.flotilla.replica;
 
+import io.flotilla.codec.SessionEntry;
 import io.flotilla.config.Limits;
 import io.flotilla.model.EntryKind;
 import io.flotilla.request.OutOfMemoryExit;
@@ -125,6 +126,18 @@ final class PrepareBatch implements Preparation {
         return ByteBuffer.wrap(proposal.payload(), headerLength(proposal), proposal.commandLength())
                 .slice()
                 .asReadOnlyBuffer();
+    }
+
+    @Override
+    public @Nullable Position position() {
+        Proposal proposal = slots.get(reached - 1).proposal;
+        byte[] entry = proposal.payload();
+        return proposal.kind() != EntryKind.SESSION
+                ? null
+                : new Position(
+                        SessionEntry.sessionId(entry, 0),
+                        SessionEntry.sequence(entry, 0),
+                        SessionEntry.lowestNeeded(entry, 0));
     }
 
     @Override

@@ -36,6 +36,7 @@ class PublicApiUseTest {
     private static final List<String> HOOK = List.of(
             Preparing.class.getName(),
             Preparation.class.getName(),
+            Preparation.Position.class.getName(),
             LookupHold.class.getName(),
             TaskThread.class.getName(),
             EngineThreads.class.getName(),

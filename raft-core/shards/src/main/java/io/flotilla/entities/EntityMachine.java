@@ -89,12 +89,16 @@ final class EntityMachine implements LeaderMachine {
 
     /** An export reaches the keys of all kinds, so its query starts with its own kind and a slash. */
     @Override
+    public boolean skips(byte[] query, byte[] key) {
+        int start = kindLength(query);
+        return start > 0 && !Arrays.equals(query, 0, start, key, 0, Math.min(start, key.length));
+    }
+
+    @Override
     public byte @Nullable [] lookup(byte[] payload, ReadView partition) throws Exception {
         byte[] key = PartitionReader.of(partition).key();
         int start = kindLength(payload);
-        if (start > 0 && !Arrays.equals(payload, 0, start, key, 0, Math.min(start, key.length))) {
-            return null;
-        }
+
         Target target = targetOf(key);
         Object query = decode(target.kind.requests, Arrays.copyOfRange(payload, start, payload.length));
         Handler handler = handlerOf(target, query, Handler.Role.QUERY);

@@ -123,7 +123,7 @@ public final class InMemoryShards {
 
             @Override
             public HandlerHost handlerHost() {
-                return new HandlerHost(new SlowCalls(ShardScheduler.SYSTEM), sender::equals);
+                return new HandlerHost(new SlowCalls(ShardScheduler.SYSTEM), sender::equals, attempt -> {});
             }
         };
         this.machine = new ShardMachine(

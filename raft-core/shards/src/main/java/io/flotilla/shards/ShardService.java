@@ -16,6 +16,7 @@ import io.flotilla.shards.events.HandlerRelay;
 import io.flotilla.shards.events.HandlerSink;
 import io.flotilla.shards.events.SinkCalls;
 import io.flotilla.shards.format.BackupHolds;
+import io.flotilla.shards.format.Delivery;
 import io.flotilla.shards.format.Failures;
 import io.flotilla.shards.format.Features;
 import io.flotilla.shards.format.FindQuery;
@@ -446,7 +447,7 @@ public final class ShardService implements AutoCloseable {
                 new LeaderClock(group, scheduler, this::host, limits.step()),
                 new RefusedIds(group, scheduler, this::host, limits.step()),
                 new LargeKeys(group, scheduler, this::host, limits),
-                new HandlerHost(slowCalls, this::isReachedBy),
+                new HandlerHost(slowCalls, this::isReachedBy, this::propose),
                 new KeptReturns(group, messages, relay.parked()),
                 new WrongBuild(group, scheduler, this::host));
         return new ShardMachine.Context(
@@ -464,11 +465,19 @@ public final class ShardService implements AutoCloseable {
                 limits.heapBytesPerCall());
     }
 
-    /** A client that has not learned the id of its cluster yet counts too. */
+    private void propose(Delivery attempt) {
+        scheduler.schedule(0, () -> {
+            NodeHost open = host;
+            if (open != null && !closed) {
+                var unused = open.propose(attempt.group(), attempt.encode(), limits.step());
+            }
+        });
+    }
+
+    /** Bare hosts have no cluster id, so there every client without one counts. */
     private boolean isReachedBy(Object caller) {
         return caller instanceof ClusterClient client
-                ? client.clusterId().isEmpty()
-                        || client.clusterId().equals(facts.clusterId().get())
+                ? client.clusterId().equals(facts.clusterId().get())
                 : caller.equals(host);
     }
 

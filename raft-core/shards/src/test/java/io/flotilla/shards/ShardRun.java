@@ -44,6 +44,9 @@ import java.util.function.BooleanSupplier;
  * starts like one of release 0.8.
  */
 final class ShardRun {
+    /** Only entities use format 5. */
+    private static final int NEWEST_FORMAT = 4;
+
     static final Duration SHORT = Duration.ofSeconds(5);
     static final String EARLY_FORMAT = "a new format beside an older host";
     static final String EQUAL_HASHES = "replicas with and without filters have equal state hashes";
@@ -103,7 +106,7 @@ final class ShardRun {
         cluster.features = adoptsLater() ? Features.OFF : Features.NEW_SERVICE;
         workload.usesFeatures = !adoptsLater();
         this.bank = new Bank(cluster, random.split(), this::count);
-        hasOldHost = oldFormat() < Adoption.STATE_FORMAT;
+        hasOldHost = oldFormat() < NEWEST_FORMAT;
         cluster.stateFormat = oldFormat();
         usesMessages = !adoptsLater() && oldFormat() >= 3;
         features.echoes = usesMessages;
@@ -533,7 +536,7 @@ final class ShardRun {
             byte[] dump = cluster.await(host.query(group.id(), new byte[] {ObservedMachine.DUMP}, TIMEOUT));
             MemoryStore store = MemoryStore.decode(Objects.requireNonNull(dump));
             Ranges owned = store.state().owned;
-            assertThat(store.state().format()).as("the format turns itself on").isEqualTo(Adoption.STATE_FORMAT);
+            assertThat(store.state().format()).as("the format turns itself on").isEqualTo(NEWEST_FORMAT);
             features.checkTables(group.id(), store);
             assertThat(store.scan(RowKeys.start(0), null, Integer.MAX_VALUE))
                     .as("the rows of group %s are its own", group.id())

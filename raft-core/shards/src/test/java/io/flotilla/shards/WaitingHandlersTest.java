@@ -10,7 +10,6 @@ import io.flotilla.entities.EntityClient;
 import io.flotilla.entities.Kind;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -59,12 +58,12 @@ class WaitingHandlersTest {
         try (var shop = new EntityServer(root, "shop", Entities.of(hanging))) {
             var unused = EntityClient.of(shop.shards, Job.class).call("a", new Job.Run());
             assertThat(entered.await(30, TimeUnit.SECONDS)).isTrue();
-
-            long startNs = System.nanoTime();
-            shop.server.close();
-            Duration took = Duration.ofNanos(System.nanoTime() - startNs);
+        }
+        // A close that had waited in vain would have left the databases open and locked.
+        try (var restarted = new EntityServer(root, "shop", Entities.of(new Job(() -> 7)))) {
+            assertThat(run(restarted)).isEqualTo(7);
+        } finally {
             released.countDown();
-            assertThat(took).isLessThan(Duration.ofSeconds(4)); // the engine abandons a thread after 5 s
         }
     }
 

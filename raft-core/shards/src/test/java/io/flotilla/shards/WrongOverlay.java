@@ -86,6 +86,11 @@ final class WrongOverlay implements ObservedMachine.AroundPreparing {
         }
 
         @Override
+        public @Nullable Position position() {
+            return right.position();
+        }
+
+        @Override
         public void replace(byte[] command, long ticket, long heldBytes) {
             lastTicket = ticket;
             onCommand.accept(group, command);

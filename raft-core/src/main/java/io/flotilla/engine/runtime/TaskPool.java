@@ -168,7 +168,8 @@ public final class TaskPool {
         }
         boolean inTime = true;
         for (ApplyWorker worker : all) {
-            if (!Uninterruptible.await(clock, Math.max(0, (untilNs - clock.nanoTime()) / 1_000_000), worker::stop)) {
+            if (!Uninterruptible.await(
+                    clock, Math.max(0, (untilNs - clock.nanoTime()) / 1_000_000), worker::awaitEnd)) {
                 inTime = false;
                 if (worker.current instanceof MeteredWork metered) {
                     metered.abandon(cause);
@@ -423,6 +424,7 @@ public final class TaskPool {
     /** Runs user code. */
     private final class ApplyWorker implements EngineAgent, TaskThread {
         private static final int TASKS_PER_ITERATION = 64;
+        private static final long STOP_SLICE_MS = 20;
 
         private final int number;
         private volatile AgentRunner.@Nullable Running running;
@@ -440,6 +442,8 @@ public final class TaskPool {
 
         private long seenNs;
         private long seenProgress;
+        /** Whether a slow lookup keeps the thread, which nothing waits for. */
+        private volatile boolean detached;
         /** Since when the task keeps others waiting. Only a save or a restore is excused by its progress. */
         private long blocksSinceNs;
         /** Null unless the task is a save or a restore. Guarded by the pool's lock. */
@@ -536,12 +540,25 @@ public final class TaskPool {
             return machine::isStopping;
         }
 
+        /** Waits in slices for a lookup, because that can be detached meanwhile. */
+        boolean awaitEnd(long timeoutMs) {
+            long leftMs = timeoutMs;
+            while (!detached && leftMs > STOP_SLICE_MS && current instanceof GroupWork work && work.canDetach()) {
+                if (stop(STOP_SLICE_MS)) {
+                    return true;
+                }
+                leftMs -= STOP_SLICE_MS;
+            }
+            return detached || stop(leftMs);
+        }
+
         private boolean tryLeavePool(Runnable work) {
             synchronized (TaskPool.this) {
-                if (!retired && !startExtraThread()) {
+                if (!retired && !stopped && !startExtraThread()) {
                     return false;
                 }
                 retired = true;
+                detached = true;
                 removeWorker(this);
                 publishReturn(work);
                 return true;

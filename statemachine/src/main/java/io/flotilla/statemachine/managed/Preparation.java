@@ -1,6 +1,7 @@
 package io.flotilla.statemachine.managed;
 
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The query by which a leader lets a {@link Preparing} state machine replace proposed commands. The lookup never
@@ -29,6 +30,14 @@ public interface Preparation {
 
     /** Returns a new read-only view of the current command. */
     ByteBuffer command();
+
+    /** Where a command is among those of its session. */
+    record Position(long session, long sequence, long lowestUnanswered) {}
+
+    /** The position of the current command; null if it has no session. */
+    default @Nullable Position position() {
+        return null;
+    }
 
     /**
      * Puts other bytes into the log in place of the current command.

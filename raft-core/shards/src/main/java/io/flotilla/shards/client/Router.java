@@ -50,6 +50,7 @@ public final class Router implements Sender {
     private static final long MAX_WAITING_BYTES =
             Math.min(128 << 20, Runtime.getRuntime().maxMemory() / 8);
     private static final int CALL_BYTES = 512;
+    private static final CompletableFuture<Boolean> NO_PROBE = CompletableFuture.completedFuture(false);
 
     private final GroupCaller caller;
     private final boolean usesReserve;
@@ -315,7 +316,7 @@ public final class Router implements Sender {
 
         boolean isRefusedCommand;
         /** While its search waits for it: completes with whether the owner has answered it. */
-        volatile @Nullable CompletableFuture<Boolean> probe;
+        volatile CompletableFuture<Boolean> probe = NO_PROBE;
 
         final boolean command;
         private final long hash;
@@ -335,7 +336,7 @@ public final class Router implements Sender {
 
         void send(long group) {
             if (result.isDone()) {
-                endProbe(false);
+                takeProbe().complete(false);
                 return;
             }
             Duration left = Duration.ofMillis(Math.max(1, deadlineMs - scheduler.nowMs()));
@@ -362,15 +363,19 @@ public final class Router implements Sender {
         private void propose(long group, Duration left) {
             Integer known = routes.repairsOf(group);
             if (known == null) {
+                CompletableFuture<Boolean> awaited = takeProbe();
                 await(group, null);
-                endProbe(false);
+                awaited.complete(false);
                 return;
             }
             Envelope.setRepairs(request, known);
             ManagedSessions sessions = usesReserve ? caller.sessions().usingReserve() : caller.sessions();
             var unused = sessions.propose(group, request, left, Duration.ofMillis(leaderTimeoutMs))
                     .whenComplete((answer, failure) -> {
-                        isRefusedCommand = failure == null && Envelope.isRefusal(answer.data());
+                        // Taken first, because the call's next attempt can begin before this callback ends.
+                        CompletableFuture<Boolean> awaited = takeProbe();
+                        boolean isRefused = failure == null && Envelope.isRefusal(answer.data());
+                        isRefusedCommand = isRefused;
                         if (failure != null) {
                             onFailure(group, Failures.cause(failure));
                         } else if (Envelope.repairsOf(answer.term()) == known) {
@@ -385,16 +390,14 @@ public final class Router implements Sender {
                                                     + " was repaired, and may have forgotten an earlier attempt; read the key before you repeat the command",
                                             null));
                         }
-                        endProbe(failure == null && !isRefusedCommand);
+                        awaited.complete(failure == null && !isRefused);
                     });
         }
 
-        private void endProbe(boolean isAnswered) {
+        private CompletableFuture<Boolean> takeProbe() {
             CompletableFuture<Boolean> awaited = probe;
-            probe = null;
-            if (awaited != null) {
-                awaited.complete(isAnswered);
-            }
+            probe = NO_PROBE;
+            return awaited;
         }
 
         /**

@@ -1,6 +1,7 @@
 package io.flotilla.shards.recording;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.shards.format.Delivery;
 import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.Failures;
 import io.flotilla.shards.format.RowKeys;
@@ -80,6 +81,13 @@ final class CallRunner {
             }
         } finally {
             slowCalls.remove(running);
+        }
+        // The sender's next attempt may be far away. After a failure, only the sender knows when to try again.
+        Delivery redelivery = result != null && Envelope.isFinal(result.result())
+                ? result.input().redelivery()
+                : null;
+        if (redelivery != null) {
+            host.proposer().accept(redelivery);
         }
         if (running.isDetached()) {
             watch.endDetached(running.kind, running.key, running.startMs);

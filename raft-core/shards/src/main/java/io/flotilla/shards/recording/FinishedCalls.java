@@ -1,5 +1,6 @@
 package io.flotilla.shards.recording;
 
+import io.flotilla.shards.format.Delivery;
 import io.flotilla.shards.partition.CallWatch;
 import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
@@ -25,12 +26,26 @@ final class FinishedCalls {
      * What all attempts of a call share.
      *
      * @param hiddenRow the request id, receipt, timer or message that the call uses up; null for none
+     * @param session tells the callers of commands without a request id apart; otherwise 0
+     * @param redelivery an attempt that has only this message; null if there is none
      */
     @SuppressWarnings("ArrayRecordComponent") // compared only by isSame
-    record Input(long term, CallWatch.Kind kind, byte[] key, byte @Nullable [] hiddenRow, byte[] payload) {
+    record Input(
+            long term,
+            CallWatch.Kind kind,
+            byte[] key,
+            byte @Nullable [] hiddenRow,
+            byte[] payload,
+            long session,
+            @Nullable Delivery redelivery) {
+        Input(long term, CallWatch.Kind kind, byte[] key, byte[] hiddenRow, byte[] payload) {
+            this(term, kind, key, hiddenRow, payload, 0, null);
+        }
+
         boolean isSame(Input other) {
             return term == other.term
                     && kind == other.kind
+                    && session == other.session
                     && Arrays.equals(hiddenRow, other.hiddenRow)
                     && Arrays.equals(payload, other.payload);
         }
@@ -51,7 +66,11 @@ final class FinishedCalls {
 
     void add(Finished call, long tookMs) {
         ByteBuffer key = ByteBuffer.wrap(call.input.key);
-        boolean isRetriedLate = call.input.kind != CallWatch.Kind.COMMAND && tookMs >= SlowCalls.HUNG_MS;
+        boolean hasHung = tookMs >= SlowCalls.HUNG_MS;
+        if (hasHung && call.input.hiddenRow == null) {
+            return; // its caller has got a failure, and without a request id an equal command is another call
+        }
+        boolean isRetriedLate = hasHung && call.input.kind != CallWatch.Kind.COMMAND;
         holding.put(key, call);
         byKey.put(key, call);
         timer.schedule(CLAIM_MS, () -> {

@@ -1,10 +1,13 @@
 package io.flotilla.shards.recording;
 
+import io.flotilla.shards.format.Delivery;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
  * What the handlers of one server share.
  *
  * @param reachesOwnService whether a host, a client or a sender calls the service that runs these handlers
+ * @param proposer proposes an attempt to its group, without waiting. It may drop the attempt
  */
-public record HandlerHost(SlowCalls slowCalls, Predicate<Object> reachesOwnService) {}
+public record HandlerHost(SlowCalls slowCalls, Predicate<Object> reachesOwnService, Consumer<Delivery> proposer) {}

@@ -1,6 +1,8 @@
 package io.flotilla.shards.recording;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.request.EngineThreads;
+import io.flotilla.request.TaskThread;
 import io.flotilla.shards.format.RowKeys;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +18,7 @@ public final class HandlerThread {
     private final String name = thread.getName();
     private final int priority = thread.getPriority();
     private final @Nullable ClassLoader loader = thread.getContextClassLoader();
+    private final @Nullable TaskThread taskThread = EngineThreads.taskThread();
     private final boolean wasInterrupted = thread.isInterrupted();
 
     private HandlerThread(byte[] key, Predicate<Object> reachesOwnService) {
@@ -40,12 +43,21 @@ public final class HandlerThread {
     static HandlerThread enter(byte[] key, Predicate<Object> reachesOwnService) {
         HandlerThread entered = new HandlerThread(key, reachesOwnService);
         CURRENT.set(entered);
+        if (entered.taskThread != null) {
+            // A handler may wait for another service, because its group goes on without this thread.
+            EngineThreads.unmarkCurrentThread();
+            EngineThreads.setTaskThread(null);
+        }
         return entered;
     }
 
     @SuppressWarnings("ThreadPriorityCheck") // it only undoes a handler's change
     void leave() {
         CURRENT.set(outer);
+        if (taskThread != null) {
+            EngineThreads.markCurrentThread();
+            EngineThreads.setTaskThread(taskThread);
+        }
         if (!wasInterrupted) {
             var unused = Thread.interrupted();
         }

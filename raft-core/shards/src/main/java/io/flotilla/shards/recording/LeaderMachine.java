@@ -58,6 +58,9 @@ public interface LeaderMachine extends PartitionMachine {
     void takeBack(byte[] message, byte[] receiver, FlotillaException.Rejected reason, Recorder partition)
             throws Exception;
 
+    /** Whether a query is for other keys than this one, and so has no answer. It runs no code of the application. */
+    boolean skips(byte[] query, byte[] key);
+
     /** Whether the sender has a handler for this message if it returns. It runs no code of the application. */
     boolean takesBack(byte[] sender, byte[] receiver, byte[] message);
 

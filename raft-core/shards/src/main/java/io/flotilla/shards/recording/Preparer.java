@@ -21,8 +21,10 @@ import io.flotilla.shards.partition.StoredMessage;
 import io.flotilla.shards.recording.FinishedCalls.Input;
 import io.flotilla.statemachine.managed.Preparation;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -51,6 +53,7 @@ public final class Preparer {
     private final SlowCalls slowCalls;
     private final FinishedCalls finished;
     private final TimerOrder timerOrder;
+    private final RefusedCommands refused;
     private final Runnable onSlowTimer;
     private long term;
     private long lastTicket;
@@ -71,6 +74,7 @@ public final class Preparer {
         this.slowCalls = host.slowCalls();
         this.finished = new FinishedCalls(slowCalls);
         this.timerOrder = new TimerOrder(slowCalls, finished);
+        this.refused = new RefusedCommands(watch::nowMs);
         this.onSlowTimer = onSlowTimer;
         this.runner = new CallRunner(group, watch, host, finished);
         this.wallClockMs = wallClockMs;
@@ -82,6 +86,7 @@ public final class Preparer {
         if (batch.term() != term) {
             term = batch.term();
             forgottenFence = 0;
+            refused.clear();
             overlay.clear();
         }
         overlay.dropBefore(batch.oldestTicket());
@@ -151,10 +156,14 @@ public final class Preparer {
             Draft draft = new Draft(envelope.length + 1L, () -> envelope);
             byte[] digest = idRow == null ? NOTHING : RequestIds.digestOf(application.canonicalForm(payload));
             Recorder partition = newRecorder(header.key(), hash);
-            if (isRepetition) {
+            Preparation.Position position = batch.position();
+            if (!refused.tryTake(position, header.key(), payload)) {
+                draft.entry.skip();
+            } else if (isRepetition) {
                 draft.entry.add(partition, partition.finish(digest, NOTHING), null);
             } else {
-                Input input = new Input(term, CallWatch.Kind.COMMAND, header.key(), idRow, payload);
+                long session = idRow != null || position == null ? 0 : position.session();
+                Input input = new Input(term, CallWatch.Kind.COMMAND, header.key(), idRow, payload, session, null);
                 draft.record(input, partition, digest, own -> application.call(payload, own));
             }
             draft.end();
@@ -167,6 +176,7 @@ public final class Preparer {
             byte[] stripped = attempt.withoutPayloads().encode();
             Draft draft = new Draft((long) stripped.length + attempt.items().size(), () -> stripped);
             Set<ByteBuffer> waitingPairs = new HashSet<>();
+            Set<ByteBuffer> unconfirmedPairs = new HashSet<>();
             for (Delivery.Item item : attempt.items()) {
                 long hash = item.kind() == Delivery.Kind.MESSAGE ? RowKeys.hash(item.to()) : -1;
                 byte[] receipt = hash < 0 || !state.owns(hash) ? null : Inbox.receiptOf(item, hash);
@@ -174,11 +184,18 @@ public final class Preparer {
                         || !draft.hasRoom()
                         || isUsed(item.to(), receipt)
                         || (!waitingPairs.isEmpty() && waitingPairs.contains(Inbox.pairOf(item)))) {
+                    if (item.kind() != Delivery.Kind.RELEASE && (receipt == null || store.get(receipt) == null)) {
+                        unconfirmedPairs.add(Inbox.pairOf(item));
+                    }
                     draft.entry.skip();
                     continue;
                 }
                 Recorder partition = newRecorder(item.to(), hash);
-                Input input = new Input(term, CallWatch.Kind.MESSAGE, item.to(), receipt, item.payload());
+                // Alone, a message keeps the order of its pair only if the earlier ones are stored.
+                Delivery alone = unconfirmedPairs.add(Inbox.pairOf(item))
+                        ? new Delivery(attempt.group(), attempt.repairs(), attempt.fence(), List.of(item))
+                        : null;
+                Input input = new Input(term, CallWatch.Kind.MESSAGE, item.to(), receipt, item.payload(), 0, alone);
                 if (!draft.record(input, partition, NOTHING, own -> {
                     application.receive(item.payload(), own);
                     return NOTHING;
@@ -224,7 +241,10 @@ public final class Preparer {
 
         private void timers(int limit) {
             long nowMs = batch.timeMs();
-            List<RecordedTimers.Due> found = RecordedTimers.due(store, nowMs, limit, this::isWaiting);
+            // One decision for each key, so that none of its timers passes an earlier one.
+            Map<ByteBuffer, Boolean> waits = new HashMap<>();
+            List<RecordedTimers.Due> found = RecordedTimers.due(
+                    store, nowMs, limit, key -> waits.computeIfAbsent(ByteBuffer.wrap(key), any -> timersWait(key)));
             DueTimers due = new DueTimers(store, overlay, nowMs, limit, timerOrder.arrange(found, term));
             Draft draft = new Draft(DueTimers.maxCommandBytes(limit), due::command);
             for (DueTimers.Step step = due.next(); step != null && draft.hasRoom(); step = due.next()) {
@@ -247,8 +267,10 @@ public final class Preparer {
             draft.end();
         }
 
-        private boolean isWaiting(byte[] key) {
-            return slowCalls.turnOf(key, false) instanceof SlowCalls.Turn.Waits && !finished.holds(key, term);
+        private boolean timersWait(byte[] key) {
+            boolean isRunning = slowCalls.turnOf(key, false) instanceof SlowCalls.Turn.Waits;
+            FinishedCalls.Finished result = finished.holds(key, term) ? finished.of(key, term) : null;
+            return result == null ? isRunning : result.input().kind() != CallWatch.Kind.TIMER;
         }
 
         /** Whether a request id or a receipt is stored or pending. */
@@ -284,6 +306,7 @@ public final class Preparer {
                     earlier.partition().takePlaceOf(partition);
                     return add(input, earlier.partition(), digest, earlier.result());
                 } else if (finished.holds(input.key(), term) || turn instanceof SlowCalls.Turn.Waits) {
+                    onRefused(input);
                     entry.skip();
                     return false;
                 } else if (turn instanceof SlowCalls.Turn.Fails hung) {
@@ -304,9 +327,16 @@ public final class Preparer {
                         && isFinal;
             }
 
+            private void onRefused(Input input) {
+                if (input.kind() == CallWatch.Kind.COMMAND) {
+                    refused.add(batch.position(), input.key(), input.payload());
+                }
+            }
+
             /** Runs on the watchdog's thread, while the task's thread is in the handler. */
             private void endWithout(Input input) {
                 overlay.freeze(input.key());
+                onRefused(input);
                 end();
                 if (input.kind() == CallWatch.Kind.TIMER) {
                     timerOrder.onEntry(true);

@@ -32,6 +32,9 @@ public final class QueryRunner implements Queries {
     @Override
     public byte @Nullable [] lookUp(byte[] query, PartitionView partition) throws Exception {
         byte[] key = partition.key();
+        if (application.skips(query, key)) {
+            return null;
+        }
         SlowCalls.Turn turn = slowCalls.turnOf(key, true);
         if (turn instanceof SlowCalls.Turn.Waits) {
             throw new MustWait("an earlier query of the key is slow");

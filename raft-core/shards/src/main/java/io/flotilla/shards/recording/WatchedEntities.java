@@ -53,6 +53,11 @@ public record WatchedEntities(LeaderMachine machine, BiConsumer<String, Throwabl
     }
 
     @Override
+    public boolean skips(byte[] query, byte[] key) {
+        return machine.skips(query, key);
+    }
+
+    @Override
     public boolean takesBack(byte[] sender, byte[] receiver, byte[] message) {
         return machine.takesBack(sender, receiver, message);
     }
