@@ -5,8 +5,10 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.lang.reflect.Type;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Objects;
+import java.util.Set;
 
 /**
  * The codecs of entities. Only a leader decodes their values, so the codecs accept any ordinary spelling. Each method
@@ -96,6 +98,13 @@ public final class EntityJson {
     /** Adds a line for each name and type within a type, so that two builds can be compared. */
     public static void describe(String path, Type type, Collection<String> lines) {
         new Shapes(lines).add(path, type);
+    }
+
+    /** Whether a value of this type can have one of those records within it. */
+    public static boolean mayContain(Type type, Set<Class<?>> records) {
+        Shapes shapes = new Shapes(new ArrayList<>());
+        shapes.add("", type);
+        return records.stream().anyMatch(shapes::hasMet);
     }
 
     private static JsonCodec<Object> named(String owner, Collection<Class<?>> records, Rules rules) {

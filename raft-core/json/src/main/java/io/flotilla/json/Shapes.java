@@ -16,6 +16,8 @@ final class Shapes {
     /** The types around the current path, because a record can contain itself. */
     private final Set<Class<?>> enclosing = new HashSet<>();
 
+    private final Set<Class<?>> met = new HashSet<>();
+
     Shapes(Collection<String> lines) {
         this.lines = lines;
     }
@@ -42,7 +44,12 @@ final class Shapes {
         }
     }
 
+    boolean hasMet(Class<?> type) {
+        return met.contains(type);
+    }
+
     private void addClass(String path, Class<?> type) {
+        met.add(type);
         if (type.isRecord()) {
             lines.add(path + ": record");
             for (RecordComponent component : type.getRecordComponents()) {

@@ -8,7 +8,10 @@ import io.flotilla.shards.recording.Recorder;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The {@link Context} of one call on the leader. */
@@ -18,6 +21,8 @@ final class RecordedContext<S extends Record> extends StoredView<S> implements C
 
     /** Why a row that this call has read must not be copied; null if there is no such row. */
     private @Nullable JsonCodecException partlyRead;
+
+    private Set<Class<?>> partlyReadTypes = Set.of();
 
     /** @param isServed whether the service has a kind */
     RecordedContext(KindModel kind, Entity<S> entity, String id, Recorder partition, Predicate<KindModel> isServed) {
@@ -34,6 +39,7 @@ final class RecordedContext<S extends Record> extends StoredView<S> implements C
     @Override
     public S set(S state) {
         Objects.requireNonNull(state, "the state; call delete() to remove it");
+        requireNoPartialRowIn(state);
         byte[] json = ofStored(() -> stateJson().encode(state, storedState()));
         partition.put(STATE, json);
         onChanged(json, state);
@@ -42,6 +48,7 @@ final class RecordedContext<S extends Record> extends StoredView<S> implements C
 
     @Override
     public void delete() {
+        requireWholeReads();
         partition.clear();
         onChanged(null, null);
     }
@@ -57,7 +64,11 @@ final class RecordedContext<S extends Record> extends StoredView<S> implements C
 
     @Override
     <T extends Record> T decodeRow(Rows<T> rows, byte[] json) {
-        return rows.json.decode(json, refusal -> partlyRead = refusal);
+        return rows.json.decode(json, refusal -> {
+            partlyRead = refusal;
+            partlyReadTypes = Stream.concat(partlyReadTypes.stream(), Stream.of(rows.type))
+                    .collect(Collectors.toUnmodifiableSet());
+        });
     }
 
     /** The call could store what it has read under another key, without the fields of a later build. */
@@ -65,6 +76,12 @@ final class RecordedContext<S extends Record> extends StoredView<S> implements C
         JsonCodecException refusal = partlyRead;
         if (refusal != null) {
             throw unsupported(refusal);
+        }
+    }
+
+    private void requireNoPartialRowIn(Object record) {
+        if (!partlyReadTypes.isEmpty() && EntityJson.mayContain(record.getClass(), partlyReadTypes)) {
+            requireWholeReads();
         }
     }
 
@@ -86,6 +103,7 @@ final class RecordedContext<S extends Record> extends StoredView<S> implements C
 
     @Override
     public void setTimer(String name, Message message, Duration delay) {
+        requireNoPartialRowIn(message);
         partition.setTimer(timerOf(name, message.getClass()), delay, kind.encodeMessage(message));
     }
 
@@ -111,6 +129,7 @@ final class RecordedContext<S extends Record> extends StoredView<S> implements C
 
     @Override
     public void emit(Event event) {
+        requireNoPartialRowIn(event);
         partition.emit(kind.encodeEvent(event));
     }
 
@@ -119,6 +138,7 @@ final class RecordedContext<S extends Record> extends StoredView<S> implements C
             throw new IllegalArgumentException(
                     "this service has no entity " + receiver.type.getName() + "; add it to Entities.of");
         }
+        requireWholeReads();
         partition.send(receiver.keyOf(id, OutsideLimits::new), receiver.encodeMessage(message));
     }
 

@@ -5,6 +5,7 @@ import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
+import io.flotilla.ReplicaRole;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.rocksdb.RocksDbStateMachine;
 import io.flotilla.rocksdb.RocksDbStores;
@@ -468,7 +469,8 @@ public final class ShardService implements AutoCloseable {
     private void propose(Delivery attempt) {
         scheduler.schedule(0, () -> {
             NodeHost open = host;
-            if (open != null && !closed) {
+            // Forwarded to another leader, the attempt would run the handler again.
+            if (open != null && !closed && open.info(attempt.group()).replicaRole() == ReplicaRole.LEADER) {
                 var unused = open.propose(attempt.group(), attempt.encode(), limits.step());
             }
         });

@@ -19,10 +19,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A slow key's calls after a caller or an operator has given one up. All times are simulated. */
+@Tag("slow")
 class AbandonedCallsTest extends ShardFaults {
     @Kind("job")
     final class Job extends Entity<Job.State> {

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** A program that has removed a field of a row without an annotation, which works on release 0.10. */
+@SuppressWarnings("SameNameButDifferent") // each build has its own version of the same record
 class RemovedRowFieldTest extends ShardFaults {
     record State(int total) {}
 

@@ -20,10 +20,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The order of a slow key's calls, and its effect on other keys. All times are simulated. */
+@Tag("slow")
 class SlowHandlerLimitsTest extends ShardFaults {
     @Kind("job")
     final class Job extends Entity<Job.State> {

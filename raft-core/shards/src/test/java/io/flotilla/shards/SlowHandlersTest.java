@@ -28,10 +28,12 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Slow, hung and careless handlers, on simulated hosts with RocksDB and one group. All times are simulated. */
+@Tag("slow")
 class SlowHandlersTest extends ShardFaults {
     private static final Rows<Job.State> PARTS = Rows.of("parts", Job.State.class);
 

@@ -540,10 +540,10 @@ public final class TaskPool {
             return machine::isStopping;
         }
 
-        /** Waits in slices for a lookup, because that can be detached meanwhile. */
+        /** Waits in slices, because the thread can be detached meanwhile. */
         boolean awaitEnd(long timeoutMs) {
             long leftMs = timeoutMs;
-            while (!detached && leftMs > STOP_SLICE_MS && current instanceof GroupWork work && work.canDetach()) {
+            while (!detached && leftMs > STOP_SLICE_MS) {
                 if (stop(STOP_SLICE_MS)) {
                     return true;
                 }

@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -249,7 +250,9 @@ public final class HandlerRelay implements EventDelivery {
             Iterator<HandlerSink.Handler> next = handlers.iterator();
             Iterator<byte[]> receipts = page.receipts().iterator();
             // Each event is ended at once, so that its reply does not wait for the handler of the next one.
+            AtomicBoolean isBetweenEvents = new AtomicBoolean(true);
             EachEvent each = new EachEvent(event -> {
+                isBetweenEvents.set(false);
                 running.add(event.id());
                 try {
                     deletions.addHandled(
@@ -257,8 +260,13 @@ public final class HandlerRelay implements EventDelivery {
                 } finally {
                     running.remove(event.id());
                 }
+                isBetweenEvents.set(true);
             });
-            return lane.retry(each, page.events().subList(0, handlers.size()), range.blockedInSink, deletions::isFull)
+            return lane.retry(
+                            each,
+                            page.events().subList(0, handlers.size()),
+                            range.blockedInSink,
+                            () -> isBetweenEvents.get() && deletions.isFull())
                     .thenCompose(outcome -> giveUpIfDue(first, page.receipts().get(0), outcome));
         }
 

@@ -22,7 +22,8 @@ package io.flotilla.shards.format;
  * proportion to its key is refused. Until then, entries do what they did in release 0.9, so no command waits for it.
  *
  * <p><b>Format 5</b> is turned on as format 4 is, but only for entities. It adds the replies to events, marks the
- * returned messages that have found no handler, and lets a reused request id tell of a rejection.
+ * returned messages that have found no handler, logs the release of a skipped message, and lets a reused request id
+ * tell of a rejection.
  *
  * <p><b>Recorded calls</b> are chosen when a service is created. Each group gets format 4 and {@code Step.RecordCalls}
  * before its first keys. What an entry does depends on that stored flag alone, and never on the build.

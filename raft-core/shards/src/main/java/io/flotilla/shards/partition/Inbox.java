@@ -112,6 +112,9 @@ public final class Inbox {
         if (item.kind() == Delivery.Kind.RELEASE) {
             if (receipt != null) {
                 scope.hidden.remove(row, receipt);
+            }
+            // A skipped message has no receipt, and a late attempt must not apply it after its release.
+            if (receipt != null || scope.state.isFormat5()) {
                 released.putInt(item.id().fingerprint());
             }
             return Verdict.DONE;

@@ -312,6 +312,9 @@ public final class Preparer {
                 } else if (turn instanceof SlowCalls.Turn.Fails hung) {
                     return add(input, partition, digest, Envelope.failure(hung.reason()));
                 }
+                if (earlier != null) {
+                    finished.remove(earlier); // this call may change what that one has read, or replace its timer
+                }
                 Supplier<byte[]> run = () -> runner.run(input, partition, call, () -> endWithout(input));
                 byte[] row = input.kind() == CallWatch.Kind.MESSAGE ? input.hiddenRow() : null;
                 return add(input, partition, digest, row == null ? run.get() : slowFailures.resultOf(row, run));
