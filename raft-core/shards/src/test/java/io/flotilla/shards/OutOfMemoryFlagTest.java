@@ -75,7 +75,7 @@ class OutOfMemoryFlagTest {
             print("huge query", loans.query("ada", new Loan.Preview(HUGE)));
             print("small command", loans.call("ada", new Loan.Plan(12)));
             var unused = loans.call("bob", new Loan.FillHeap());
-            Thread.sleep(60_000);
+            shop.server.awaitShutdown();
         }
 
         private static void print(String name, CompletableFuture<Integer> call) {
