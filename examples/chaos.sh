@@ -25,7 +25,7 @@
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
-use_example chaos "chaos" kv demo documents
+use_example verification/chaos "chaos" kv documents
 [ "${1:-}" != build ] || exit 0
 if [ "${1:-}" = check-history ]; then
   shift

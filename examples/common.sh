@@ -35,10 +35,10 @@ show_progress() {
 use_example() {
   local name=$1 description=$2
   shift 2
-  use_module "examples/$name" "$description" examples/infrastructure "${@/#/examples/}"
+  use_module "examples/$name" "$description" examples/verification/infrastructure "${@/#/examples/}"
 }
 
-use_benchmark() { use_example benchmark "the benchmark" ondisk orders compatibility/orders documents; }
+use_benchmark() { use_example benchmark "the benchmark" ondisk orders verification/compatibility/orders documents; }
 
 # use_module PATH DESCRIPTION [OTHER ...]: builds the module at PATH if it, the library or the OTHER paths have changed.
 # Sets $module and $classpath.

@@ -17,7 +17,7 @@ while [ $# -gt 0 ]; do
   shift
 done
 
-use_example demo "the key-value store and its demos" kv
+use_example kv/demo "the key-value store and its demos" kv
 # UTF-8 allows any file name. Only the C1 compiler is used, because the run is short; see NodeProcess.
 use_utf8
 exec "$java" "${flags[@]}" -Xmx1g $(default_collector Serial) -XX:TieredStopAtLevel=1 -XX:-UsePerfData \

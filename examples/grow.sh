@@ -10,7 +10,7 @@ if [ $# -gt 0 ]; then
   exit
 fi
 
-use_example demo "the key-value store and its demos" kv
+use_example kv/demo "the key-value store and its demos" kv
 export LC_ALL=C.UTF-8
 exec "$java" "${flags[@]}" -Xmx512m $(default_collector Serial) -XX:TieredStopAtLevel=1 -XX:-UsePerfData \
   -cp "$classpath" io.flotilla.example.kv.demo.Grow "$root/examples/target/grow"

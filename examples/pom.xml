@@ -24,13 +24,13 @@
     <module>documents</module>
     <module>kv/client</module>
     <module>kv</module>
-    <module>demo</module>
+    <module>kv/demo</module>
     <module>ondisk</module>
-    <module>infrastructure</module>
+    <module>verification/infrastructure</module>
     <module>benchmark</module>
-    <module>chaos</module>
-    <module>compatibility</module>
-    <module>compatibility/orders</module>
+    <module>verification/chaos</module>
+    <module>verification/compatibility</module>
+    <module>verification/compatibility/orders</module>
   </modules>
   <dependencies>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-core</artifactId></dependency>

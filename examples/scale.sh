@@ -11,6 +11,6 @@ case "$*" in
   *) sed -n '2,5s/^# //p' "${BASH_SOURCE[0]}"; [ "$*" = --help ]; exit ;;
 esac
 
-use_example demo "the key-value store and its demos" kv
+use_example kv/demo "the key-value store and its demos" kv
 exec "$java" "${flags[@]}" -Xmx512m $(default_collector Serial) -XX:TieredStopAtLevel=1 -XX:-UsePerfData \
   -cp "$classpath" "io.flotilla.example.kv.demo.$main" "$root/examples/target/scale" "$@"

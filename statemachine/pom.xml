@@ -71,7 +71,7 @@
     <profile>
       <!-- The chaos example fills a SmallDisk, which is part of the test kit. -->
       <id>launch-chaos</id>
-      <activation><property><name>flotilla.launch</name><value>chaos</value></property></activation>
+      <activation><property><name>flotilla.launch</name><value>verification/chaos</value></property></activation>
       <build>
         <plugins>
           <plugin>

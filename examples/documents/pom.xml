@@ -13,7 +13,7 @@
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-shards</artifactId></dependency>
     <!-- Only the demo uses it, to start server processes. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-infrastructure</artifactId><version>${project.version}</version></dependency>
-    <!-- Only the upgrade test of examples/compatibility uses it, from this module's class path. -->
+    <!-- Only the upgrade test of examples/verification/compatibility uses it, from this module's class path. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-cli</artifactId></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-statemachine</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <!-- Tests the manual's code for metrics. -->

@@ -47,10 +47,10 @@ class SelectedTestsTest {
         "statemachine/src/main, server kv-chaos",
         "raft-core/server/src/main, server",
         "raft-core/server/src/test, server",
-        "examples/chaos/src/main, kv-chaos",
+        "examples/verification/chaos/src/main, kv-chaos",
         "examples/kv/src/test, kv-chaos kv",
         "examples/kv/client/src/main, kv-chaos kv",
-        "examples/demo/src/test, kv-chaos kv",
+        "examples/kv/demo/src/test, kv-chaos kv",
         "raft-core/docs, ''"
     })
     void addedOrDeletedFileSelectsItsChecks(String directory, String checks) throws Exception {

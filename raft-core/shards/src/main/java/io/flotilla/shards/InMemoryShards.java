@@ -20,7 +20,7 @@ import io.flotilla.shards.machine.Step;
 import io.flotilla.shards.partition.EventTable;
 import io.flotilla.shards.partition.HandledEvent;
 import io.flotilla.shards.partition.HiddenTotals;
-import io.flotilla.shards.partition.Outbox;
+import io.flotilla.shards.mailbox.Outbox;
 import io.flotilla.shards.partition.ParkedMessages;
 import io.flotilla.shards.partition.UnhandledReturns;
 import io.flotilla.shards.recording.HandlerHost;

@@ -18,7 +18,7 @@ import io.flotilla.shards.machine.Step;
 import io.flotilla.shards.partition.HiddenKeys;
 import io.flotilla.shards.partition.HiddenRows;
 import io.flotilla.shards.partition.HiddenTotals;
-import io.flotilla.shards.partition.ReleaseLog;
+import io.flotilla.shards.mailbox.ReleaseLog;
 import io.flotilla.statemachine.testkit.CommandList;
 import java.util.ArrayList;
 import java.util.List;

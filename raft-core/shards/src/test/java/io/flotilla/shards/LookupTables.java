@@ -6,7 +6,7 @@ import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.ShardState;
 import io.flotilla.shards.partition.HiddenKeys;
 import io.flotilla.shards.partition.HiddenTotals;
-import io.flotilla.shards.partition.RecordedTimers;
+import io.flotilla.shards.timers.RecordedTimers;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Map;

@@ -65,7 +65,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.event.EventListener;
 import org.springframework.context.support.GenericApplicationContext;
 
-/** The projects in {@code examples/compatibility} test both versions of Spring Boot, with a web server. */
+/** The projects in {@code examples/verification/compatibility} test both versions of Spring Boot, with a web server. */
 @Tag("long")
 class StarterTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);

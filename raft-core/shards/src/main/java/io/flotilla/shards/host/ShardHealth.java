@@ -15,7 +15,7 @@ import io.flotilla.shards.format.ShardMap;
 import io.flotilla.shards.format.ShardState;
 import io.flotilla.shards.machine.LeaderTask;
 import io.flotilla.shards.partition.HiddenTotals;
-import io.flotilla.shards.partition.Inspection;
+import io.flotilla.shards.inspection.Inspection;
 import io.flotilla.statemachine.LeaderAware;
 import io.flotilla.statemachine.Meters;
 import io.flotilla.statemachine.TimedStateMachine;

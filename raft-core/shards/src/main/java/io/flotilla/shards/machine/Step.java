@@ -9,7 +9,7 @@ import io.flotilla.shards.format.ShardState;
 import io.flotilla.shards.format.ShardState.Role;
 import io.flotilla.shards.format.Wire;
 import io.flotilla.shards.partition.HiddenRows;
-import io.flotilla.shards.partition.ReleaseLog;
+import io.flotilla.shards.mailbox.ReleaseLog;
 import io.flotilla.statemachine.Command;
 import java.util.ArrayList;
 import java.util.Arrays;

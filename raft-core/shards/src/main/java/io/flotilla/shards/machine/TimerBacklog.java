@@ -4,7 +4,7 @@ import io.flotilla.ProposalResult;
 import io.flotilla.shards.ShardScheduler;
 import io.flotilla.shards.client.ShardCalls;
 import io.flotilla.shards.format.Opcode;
-import io.flotilla.shards.partition.Deadlines;
+import io.flotilla.shards.timers.Deadlines;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 

@@ -7,7 +7,7 @@ import io.flotilla.shards.format.Delivery;
 import io.flotilla.shards.format.Delivery.Verdict;
 import io.flotilla.shards.format.Receiver;
 import io.flotilla.shards.machine.Pace;
-import io.flotilla.shards.partition.Outbox;
+import io.flotilla.shards.mailbox.Outbox;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Iterator;

@@ -14,7 +14,7 @@ import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.Receiver;
 import io.flotilla.shards.format.ShardIds;
 import io.flotilla.shards.format.Wire;
-import io.flotilla.shards.partition.Outbox;
+import io.flotilla.shards.mailbox.Outbox;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

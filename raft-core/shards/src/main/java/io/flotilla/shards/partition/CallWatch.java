@@ -136,7 +136,7 @@ public final class CallWatch {
     }
 
     /** Records a call that began at {@code startMs}, and has just ended. */
-    void end(Kind kind, PartitionReader partition, long startMs) {
+    public void end(Kind kind, PartitionReader partition, long startMs) {
         long endMs = nowMs();
         if (endMs > startMs) {
             record(kind, partition.key(), startMs, endMs);
@@ -227,7 +227,7 @@ public final class CallWatch {
     }
 
     /** Reports a timer that was undone, because it has tried to list or clear too large a key. */
-    void onTimerPostponed(byte[] key, KeyTooLarge reason) {
+    public void onTimerPostponed(byte[] key, KeyTooLarge reason) {
         LOG.warn("a timer of key {} is postponed: {}", RowKeys.describe(key), reason.getMessage());
     }
 

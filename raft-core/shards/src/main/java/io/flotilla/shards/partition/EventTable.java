@@ -159,7 +159,7 @@ public final class EventTable {
                 && (!format3 || value[0] >= 0 || value.length >= FORMAT_3_BYTES);
     }
 
-    static Event eventOf(byte[] row, byte[] value) {
+    public static Event eventOf(byte[] row, byte[] value) {
         ByteBuffer in = ByteBuffer.wrap(value);
         long group = in.getLong();
         Origin id = new Origin(Math.abs(group), in.getLong(), in.getLong(), in.getInt(), group < 0 ? in.getLong() : 0);

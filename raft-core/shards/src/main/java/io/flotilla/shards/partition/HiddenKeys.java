@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * terms       0 3 termLength(1) term partition's prefix    for the terms without a sort key
  * outbox      0 4 receiver's hash(4) hidden row's key
  * messages    0 5 arrival(12)            value: hidden row's key; for pending and returned ones
- * releases    0 6 fence(8)               value: fingerprints(4 each); see {@link ReleaseLog}
+ * releases    0 6 fence(8)               value: fingerprints(4 each); see {@code ReleaseLog}
  *             0 6                        value: the log's start(8)
  *             0 6 slot(1)                value: fingerprints(4 each); in place of both, in format 3
  * sorted      0 7 termLength(1) term partition's prefix    for the terms with a sort key
@@ -57,12 +57,12 @@ public final class HiddenKeys {
     private static final byte TABLE = 0;
     private static final byte DEADLINES = 1;
     private static final byte ARRIVALS = 2;
-    static final byte TERMS = 3;
+    public static final byte TERMS = 3;
     private static final byte OUTBOX = 4;
     private static final byte MESSAGES = 5;
     private static final byte RELEASES = 6;
-    static final byte SORTED_TERMS = 7;
-    static final byte ORDER = 8;
+    public static final byte SORTED_TERMS = 7;
+    public static final byte ORDER = 8;
     private static final byte TIMERS = 9;
     private static final byte QUEUES = 10;
     private static final int TABLE_BYTES = 2;
@@ -90,7 +90,7 @@ public final class HiddenKeys {
     }
 
     /** A key above the hidden rows of this hash, and below its others. */
-    static byte[] afterHidden(long hash) {
+    public static byte[] afterHidden(long hash) {
         byte[] key = Arrays.copyOf(RowKeys.start(hash), MARK_OFFSET + 1);
         key[MARK_OFFSET] = 1;
         return key;
@@ -123,7 +123,7 @@ public final class HiddenKeys {
         return row[kindOffset(row)];
     }
 
-    static byte[] name(byte[] row) {
+    public static byte[] name(byte[] row) {
         return Arrays.copyOfRange(row, kindOffset(row) + 1, row.length);
     }
 
@@ -148,7 +148,7 @@ public final class HiddenKeys {
     }
 
     /** Whether the row is named by its arrival, which changes when it moves. */
-    static boolean hasArrival(byte[] row) {
+    public static boolean hasArrival(byte[] row) {
         return kind(row) == EVENT || kind(row) == MESSAGE || kind(row) == RETURNED;
     }
 
@@ -179,38 +179,38 @@ public final class HiddenKeys {
     }
 
     /** A key below the entries with this deadline, and above those with earlier ones. */
-    static byte[] deadlineStart(long deadlineMs) {
+    public static byte[] deadlineStart(long deadlineMs) {
         return deadlineEntry(DEADLINES, deadlineMs, new byte[0]);
     }
 
     /** As {@link #deadlineStart}, in the table of {@link StoredTimer}s. */
-    static byte[] timerStart(long deadlineMs) {
+    public static byte[] timerStart(long deadlineMs) {
         return deadlineEntry(TIMERS, deadlineMs, new byte[0]);
     }
 
-    static byte[] queuesStart() {
+    public static byte[] queuesStart() {
         return new byte[] {TABLE, QUEUES};
     }
 
     /** The prefix of the queues of this hash. */
-    static byte[] queuesOf(long hash) {
+    public static byte[] queuesOf(long hash) {
         return join(queuesStart(), RowKeys.start(hash));
     }
 
     /** The prefix of the queue of a timer's key. */
-    static byte[] queueStart(byte[] timer) {
+    public static byte[] queueStart(byte[] timer) {
         return join(queuesStart(), Arrays.copyOf(timer, kindOffset(timer) + 1));
     }
 
-    static long deadlineOfEntry(byte[] entry) {
+    public static long deadlineOfEntry(byte[] entry) {
         return ByteBuffer.wrap(entry).getLong(TABLE_BYTES);
     }
 
-    static byte[] rowOfDeadlineEntry(byte[] entry) {
+    public static byte[] rowOfDeadlineEntry(byte[] entry) {
         return Arrays.copyOfRange(entry, TABLE_BYTES + Long.BYTES, entry.length);
     }
 
-    static byte[] arrivalEntry(byte[] arrival) {
+    public static byte[] arrivalEntry(byte[] arrival) {
         return ByteBuffer.allocate(TABLE_BYTES + arrival.length)
                 .put(TABLE)
                 .put(ARRIVALS)
@@ -218,12 +218,12 @@ public final class HiddenKeys {
                 .array();
     }
 
-    static byte[] arrivalsEnd() {
+    public static byte[] arrivalsEnd() {
         return new byte[] {TABLE, ARRIVALS + 1};
     }
 
     /** @param position the key's suffix after the term, or a bound of such suffixes */
-    static byte[] termEntry(byte table, byte[] term, byte[] position) {
+    public static byte[] termEntry(byte table, byte[] term, byte[] position) {
         return ByteBuffer.allocate(TABLE_BYTES + 1 + term.length + position.length)
                 .put(TABLE)
                 .put(table)
@@ -233,12 +233,12 @@ public final class HiddenKeys {
                 .array();
     }
 
-    static byte[] positionOfTermEntry(byte[] entry) {
+    public static byte[] positionOfTermEntry(byte[] entry) {
         return Arrays.copyOfRange(entry, TABLE_BYTES + 1 + Byte.toUnsignedInt(entry[TABLE_BYTES]), entry.length);
     }
 
     /** A key below the entries of the messages to this hash. Also for {@link Ranges#END}. */
-    static byte[] outboxStart(long toHash) {
+    public static byte[] outboxStart(long toHash) {
         return toHash == Ranges.END
                 ? new byte[] {TABLE, OUTBOX + 1}
                 : ByteBuffer.allocate(TABLE_BYTES + Integer.BYTES)
@@ -248,27 +248,27 @@ public final class HiddenKeys {
                         .array();
     }
 
-    static long toHashOfOutboxEntry(byte[] entry) {
+    public static long toHashOfOutboxEntry(byte[] entry) {
         return Integer.toUnsignedLong(ByteBuffer.wrap(entry).getInt(TABLE_BYTES));
     }
 
-    static byte[] rowOfOutboxEntry(byte[] entry) {
+    public static byte[] rowOfOutboxEntry(byte[] entry) {
         return Arrays.copyOfRange(entry, TABLE_BYTES + Integer.BYTES, entry.length);
     }
 
     /** A key above all entries with the same sender and the same receiver's hash, and below those of the next pair. */
-    static byte[] afterPair(byte[] entry) {
+    public static byte[] afterPair(byte[] entry) {
         byte[] end = beforeArrival(entry);
         end[end.length - 1]++;
         return end;
     }
 
     /** The prefix that a message's row shares with those of its sender, or its outbox entry with those of its pair. */
-    static byte[] beforeArrival(byte[] key) {
+    public static byte[] beforeArrival(byte[] key) {
         return Arrays.copyOf(key, key.length - ARRIVAL_BYTES);
     }
 
-    static byte[] messageEntry(byte[] arrival) {
+    public static byte[] messageEntry(byte[] arrival) {
         return join(new byte[] {TABLE, MESSAGES}, arrival);
     }
 
@@ -294,7 +294,7 @@ public final class HiddenKeys {
         return after;
     }
 
-    static byte[] messagesEnd() {
+    public static byte[] messagesEnd() {
         return new byte[] {TABLE, MESSAGES + 1};
     }
 
@@ -316,7 +316,7 @@ public final class HiddenKeys {
                 .array();
     }
 
-    static long fenceOfReleases(byte[] key) {
+    public static long fenceOfReleases(byte[] key) {
         return ByteBuffer.wrap(key).getLong(TABLE_BYTES);
     }
 
@@ -324,7 +324,7 @@ public final class HiddenKeys {
         return new byte[] {TABLE, RELEASES};
     }
 
-    static byte[] releasesEnd() {
+    public static byte[] releasesEnd() {
         return new byte[] {TABLE, RELEASES + 1};
     }
 

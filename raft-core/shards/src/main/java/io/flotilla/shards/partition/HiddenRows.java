@@ -74,7 +74,7 @@ public final class HiddenRows {
     }
 
     /** Lets no request id expire for this long, so that callers have time to return. */
-    void keepRequestIds(long ms) {
+    public void keepRequestIds(long ms) {
         HiddenTotals totals = totals();
         totals.keepIdsUntilMs = Math.max(totals.keepIdsUntilMs, entry.timeMs() + ms);
     }
@@ -94,7 +94,7 @@ public final class HiddenRows {
     }
 
     /** Adds a row that does not exist. */
-    void add(byte[] row, byte[] value) {
+    public void add(byte[] row, byte[] value) {
         store.put(row, value);
         if (HiddenKeys.hasEntry(row)) {
             store.put(HiddenKeys.entry(row, value), HiddenKeys.entryValue(row));
@@ -126,7 +126,7 @@ public final class HiddenRows {
     }
 
     /** As {@link #remove(byte[])}. The timers that have waited behind this one need not wait for its pause. */
-    boolean removeTimer(byte[] row) {
+    public boolean removeTimer(byte[] row) {
         byte[] value = store.get(row);
         if (value != null) {
             remove(row, value);
@@ -136,7 +136,7 @@ public final class HiddenRows {
     }
 
     /** Makes the first timer of a queue due, once another has left that queue, unless it has failed itself. */
-    void wakeQueue(byte[] left, byte[] leftValue) {
+    public void wakeQueue(byte[] left, byte[] leftValue) {
         if (StoredTimer.positionOf(leftValue) == 0) {
             return;
         }
@@ -149,13 +149,13 @@ public final class HiddenRows {
         }
     }
 
-    void remove(byte[] row, byte[] value) {
+    public void remove(byte[] row, byte[] value) {
         store.delete(row);
         removeEntry(row, value);
     }
 
     /** Turns a pending message into a release record, which keeps its entry in the outbox. */
-    void replace(byte[] row, byte[] before, byte[] after) {
+    public void replace(byte[] row, byte[] before, byte[] after) {
         store.put(row, after);
         deleteSecondEntry(row, before);
         totals().count(row, before, -1);
@@ -190,7 +190,7 @@ public final class HiddenRows {
     }
 
     /** Gives a timer or a request id another deadline. It changes {@code value}. */
-    void postpone(byte[] row, byte[] value, long deadlineMs) {
+    public void postpone(byte[] row, byte[] value, long deadlineMs) {
         remove(row, value);
         HiddenKeys.setDeadline(value, deadlineMs);
         add(row, value);
@@ -290,7 +290,7 @@ public final class HiddenRows {
      *
      * @param fromMs no entry has an earlier deadline
      */
-    void findNextDeadline(long fromMs, boolean fired) {
+    public void findNextDeadline(long fromMs, boolean fired) {
         HiddenTotals totals = totals();
         if (totals.timers + totals.requestIds == 0) {
             return;
@@ -314,12 +314,12 @@ public final class HiddenRows {
         return first.isEmpty() ? endMs : HiddenKeys.deadlineOfEntry(first.get(0).key());
     }
 
-    void setSavepoint() {
+    public void setSavepoint() {
         flush();
         store.setSavepoint();
     }
 
-    void rollbackToSavepoint() {
+    public void rollbackToSavepoint() {
         store.rollbackToSavepoint();
         changed = null;
     }
@@ -357,7 +357,7 @@ public final class HiddenRows {
     }
 
     /** Returns the mutable totals. Do not keep the result across a savepoint or a rollback. */
-    HiddenTotals totals() {
+    public HiddenTotals totals() {
         if (changed == null) {
             changed = HiddenTotals.read(store);
         }

@@ -39,17 +39,17 @@ public final class HiddenTotals {
     /** Whether the group has ever sent or received a message. */
     public boolean usesMessages;
 
-    /** Rises with each batch of release records; see {@link Inbox}. */
+    /** Rises with each batch of release records; see {@code Inbox}. */
     public long fence;
     /** An attempt that has noted a lower {@link #fence} is refused. */
-    long horizon;
+    public long horizon;
 
     /** No request id expires before this time. */
-    long keepIdsUntilMs;
+    public long keepIdsUntilMs;
     /** The term and the time of the last timer entry, by which the next one detects an election or a stall. */
-    long lastTimerTerm;
+    public long lastTimerTerm;
 
-    long lastTimerMs;
+    public long lastTimerMs;
 
     /** The rejected messages that did not return, because the rejection wrote something. Only format 4 counts them. */
     public long handledRejections;
@@ -58,9 +58,9 @@ public final class HiddenTotals {
      * No {@link StoredTimer} has an earlier deadline. Timer entries pass over those timers, so {@link #nextDeadlineMs}
      * concerns only the ones that were not due yet.
      */
-    long timersFromMs = TimedStateMachine.NO_DEADLINE;
+    public long timersFromMs = TimedStateMachine.NO_DEADLINE;
 
-    final PostponedTimers postponed = new PostponedTimers();
+    public final PostponedTimers postponed = new PostponedTimers();
 
     public static HiddenTotals read(ReadView store) {
         return decode(store.get(HiddenKeys.totals()));

@@ -3,7 +3,7 @@ package io.flotilla.shards.partition;
 import java.util.Arrays;
 
 /** A call would need heap in proportion to its key. Every replica throws it alike. */
-final class KeyTooLarge extends OutsideLimits {
+public final class KeyTooLarge extends OutsideLimits {
     private static final long serialVersionUID = 1;
 
     /** The calls that have a limit. Their codes are stored. */
@@ -28,7 +28,7 @@ final class KeyTooLarge extends OutsideLimits {
         }
     }
 
-    final Call call;
+    public final Call call;
 
     KeyTooLarge(Call call, String message) {
         super(message);

@@ -95,7 +95,7 @@ public final class ParkedMessages {
     }
 
     /** The last failure of the message of an outbox entry; empty if none is known. */
-    synchronized String failureOf(byte[] entry) {
+    public synchronized String failureOf(byte[] entry) {
         long id = empty ? 0 : fingerprint(entry);
         Failure failure = failures.get(id);
         return failure != null
@@ -104,7 +104,7 @@ public final class ParkedMessages {
     }
 
     /** Names the keys of some failed messages that are still pending. */
-    List<String> warnings(ReadView store) {
+    public List<String> warnings(ReadView store) {
         List<Failure> known;
         synchronized (this) {
             known = List.copyOf(failures.values());

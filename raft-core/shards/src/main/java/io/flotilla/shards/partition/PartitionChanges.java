@@ -31,7 +31,7 @@ public final class PartitionChanges extends PartitionView.Writable implements Pa
     private @Nullable Rejection rejection;
 
     /** @param sender null unless the call applies a message */
-    PartitionChanges(PartitionMachine application, Scope scope, long hash, byte[] key, byte @Nullable [] sender) {
+    public PartitionChanges(PartitionMachine application, Scope scope, long hash, byte[] key, byte @Nullable [] sender) {
         super(scope.store, RowKeys.prefix(hash, key));
         this.scope = scope;
         this.hash = hash;
@@ -44,7 +44,7 @@ public final class PartitionChanges extends PartitionView.Writable implements Pa
      * Whether the call must be undone and repeated, even if it has caught the exception: it has tried something that
      * the group has not enabled, or has asked for the date before the leader has committed its clock.
      */
-    boolean mustWait() {
+    public boolean mustWait() {
         return mustWait;
     }
 
@@ -57,7 +57,7 @@ public final class PartitionChanges extends PartitionView.Writable implements Pa
         return rejection;
     }
 
-    void onTimer() {
+    public void onTimer() {
         isTimer = true;
     }
 

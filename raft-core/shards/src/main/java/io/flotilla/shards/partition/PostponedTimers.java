@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * takes long, and the key may have many timers. So the rows are counted once for each wait, and the wait doubles. It is
  * part of format 4, and is stored with the {@link HiddenTotals}.
  */
-final class PostponedTimers {
+public final class PostponedTimers {
     private static final long FIRST_WAIT_MS = 60_000;
     private static final long MAX_WAIT_MS = 3_600_000;
     private static final int MAX_WAITS = 32;
@@ -25,13 +25,13 @@ final class PostponedTimers {
     private final List<Wait> waits = new ArrayList<>(0);
 
     /** Whether this call of a timer fails without counting the key. */
-    boolean isWaiting(byte[] key, KeyTooLarge.Call call, long nowMs) {
+    public boolean isWaiting(byte[] key, KeyTooLarge.Call call, long nowMs) {
         Wait wait = find(key, call);
         return wait != null && nowMs < wait.untilMs;
     }
 
     /** Returns when a timer whose call has failed runs again. */
-    long postpone(byte[] timer, KeyTooLarge.Call call, long nowMs) {
+    public long postpone(byte[] timer, KeyTooLarge.Call call, long nowMs) {
         waits.removeIf(each -> nowMs - each.untilMs > MAX_WAIT_MS);
         Wait last = find(HiddenKeys.routingKey(timer), call);
         if (last != null && nowMs < last.untilMs) {
@@ -52,7 +52,7 @@ final class PostponedTimers {
     }
 
     /** Has a line for each postponed timer that has not fired, been cancelled or moved since. */
-    List<String> warnings(ReadView store) {
+    public List<String> warnings(ReadView store) {
         return waits.stream()
                 .filter(wait -> {
                     byte[] value = store.get(wait.timer);

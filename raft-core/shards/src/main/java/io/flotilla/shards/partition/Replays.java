@@ -30,6 +30,16 @@ import org.jspecify.annotations.Nullable;
  * here depends on which leader has made a recording, or on what that leader has assumed.
  */
 public final class Replays implements Calls {
+    /** What the replay of one recording has done. */
+    public sealed interface Outcome {
+        /** The call has no recording, or its reads are outdated. Nothing has changed, and it is prepared again. */
+        record Waits() implements Outcome {}
+
+        /** @param result in its envelope. Only an answer has changed anything */
+        @SuppressWarnings("ArrayRecordComponent") // it is never compared
+        record Ended(byte[] result) implements Outcome {}
+    }
+
     /** Stands for the application where {@link PartitionChanges} would let it check a message. */
     private static final PartitionMachine NO_APPLICATION = new PartitionMachine() {
         @Override
@@ -74,10 +84,8 @@ public final class Replays implements Calls {
         if (recording == null) {
             return null;
         }
-        Supplier<@Nullable Result> command = () -> {
-            byte[] result = replay(scope, hash, header.key(), 0);
-            return result == null ? null : Result.of(result);
-        };
+        Supplier<@Nullable Result> command = () ->
+                replay(scope, hash, header.key(), 0) instanceof Outcome.Ended ended ? Result.of(ended.result()) : null;
         if (header.requestId().length == 0) {
             return command.get();
         }
@@ -87,10 +95,11 @@ public final class Replays implements Calls {
 
     @Override
     public Delivery.Verdict receive(Scope scope, long hash, Delivery.Item message, int position) {
-        byte[] result = replay(scope, hash, message.to(), position);
-        if (result == null) {
+        if (!(replay(scope, hash, message.to(), position) instanceof Outcome.Ended ended)) {
             return Delivery.Verdict.WAIT;
-        } else if (Envelope.isAnswer(result)) {
+        }
+        byte[] result = ended.result();
+        if (Envelope.isAnswer(result)) {
             return Delivery.Verdict.DONE;
         }
         return new Delivery.Verdict(Envelope.isFinal(result), Envelope.reasonOf(result));
@@ -98,35 +107,38 @@ public final class Replays implements Calls {
 
     @Override
     public void giveBack(Scope scope, byte[] row, byte[] value, String reason, int position) {
-        byte[] result = replay(scope, RowKeys.hashOf(row), HiddenKeys.routingKey(row), position);
-        if (result != null && Envelope.isFinal(result)) {
+        if (!(replay(scope, RowKeys.hashOf(row), HiddenKeys.routingKey(row), position) instanceof Outcome.Ended ended)) {
+            return;
+        }
+        byte[] result = ended.result();
+        if (Envelope.isFinal(result)) {
             boolean awaitsHandler = scope.state.isFormat5() && UnhandledReturns.isLackOfHandler(result);
             scope.hidden.endReturn(row, value, Envelope.isAnswer(result) ? null : reason, awaitsHandler);
-        } else if (result != null) {
+        } else {
             parked.park(HiddenKeys.outboxEntry(row, value), Envelope.reasonOf(result));
         }
     }
 
-    /** Returns the result in its envelope; null if the call must wait. Only an answer has changed anything. */
-    byte @Nullable [] replay(Scope scope, long hash, byte[] key, int position) {
+    /** Applies the recording at a position of the entry. */
+    public Outcome replay(Scope scope, long hash, byte[] key, int position) {
         Recording recording = entry.at(position);
         if (recording == null || !recording.hasRun()) {
-            return null;
+            return new Outcome.Waits();
         }
         PartitionChanges partition = new PartitionChanges(NO_APPLICATION, scope, hash, key, null);
         scope.hidden.setSavepoint();
         try {
             if (!RecordedReads.match(recording, partition)) {
-                return null;
+                return new Outcome.Waits();
             } else if (Envelope.isAnswer(recording.result())) {
                 change(new Wire.Reader(recording.changes()), partition);
             }
         } catch (OutsideLimits | Wire.Malformed e) { // every replica throws these alike
             scope.hidden.rollbackToSavepoint();
-            return Envelope.error(e instanceof KeyTooLarge ? TOO_LARGE_TO_DELETE : String.valueOf(e.getMessage()));
+            return new Outcome.Ended(Envelope.error(e instanceof KeyTooLarge ? TOO_LARGE_TO_DELETE : String.valueOf(e.getMessage())));
         }
         onReplayed.accept(recording);
-        return recording.result();
+        return new Outcome.Ended(recording.result());
     }
 
     private static void change(Wire.Reader in, PartitionChanges partition) {

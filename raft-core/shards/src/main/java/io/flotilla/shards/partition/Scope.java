@@ -17,13 +17,13 @@ public final class Scope {
      */
     public record Replica(long group, int roundingMs, long heapBytesPerCall, Runnable onClockUse) {}
 
-    final Replica replica;
-    final Command entry;
+    public final Replica replica;
+    public final Command entry;
     /** The group's state before the entry. */
-    final ShardState state;
+    public final ShardState state;
 
-    final MeasuredWrites store;
-    final HiddenRows hidden;
+    public final MeasuredWrites store;
+    public final HiddenRows hidden;
 
     private int furtherRevisions;
 
@@ -45,7 +45,7 @@ public final class Scope {
     }
 
     /** Each message of an entry is a command, and so has a revision of its own. */
-    void nextRevision() {
+    public void nextRevision() {
         furtherRevisions++;
     }
 
@@ -58,7 +58,7 @@ public final class Scope {
                 : null;
     }
 
-    int repairs() {
+    public int repairs() {
         return Envelope.repairsOf(entry.term());
     }
 

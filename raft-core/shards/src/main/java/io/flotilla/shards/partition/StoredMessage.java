@@ -46,15 +46,15 @@ public record StoredMessage(
         }
     }
 
-    static boolean isReleased(byte[] value) {
+    public static boolean isReleased(byte[] value) {
         return value[0] != 0;
     }
 
-    static long toHashOf(byte[] value) {
+    public static long toHashOf(byte[] value) {
         return Integer.toUnsignedLong(ByteBuffer.wrap(value).getInt(1));
     }
 
-    StoredMessage toRelease() {
+    public StoredMessage toRelease() {
         return new StoredMessage(true, toHash, id, 0, to, "", new byte[0]);
     }
 
@@ -63,11 +63,11 @@ public record StoredMessage(
                 false, toHash, id, awaitsHandler ? AWAITS_HANDLER : Math.max(0, version), to, refusal, payload);
     }
 
-    boolean awaitsHandler() {
+    public boolean awaitsHandler() {
         return version == AWAITS_HANDLER;
     }
 
-    byte[] encode() {
+    public byte[] encode() {
         byte[] text = reason.getBytes(UTF_8);
         return ByteBuffer.allocate(FIXED_BYTES + to.length + text.length + payload.length)
                 .put((byte) (released ? 1 : 0))

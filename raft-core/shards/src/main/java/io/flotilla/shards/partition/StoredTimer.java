@@ -22,11 +22,11 @@ public record StoredTimer(long deadlineMs, int failures, int position, byte[] me
         return value.length >= FIXED_BYTES;
     }
 
-    static int positionOf(byte[] value) {
+    public static int positionOf(byte[] value) {
         return isLayoutOf(value) ? ByteBuffer.wrap(value).getInt(Long.BYTES + Integer.BYTES) : 0;
     }
 
-    static StoredTimer decode(byte[] value) {
+    public static StoredTimer decode(byte[] value) {
         ByteBuffer in = ByteBuffer.wrap(value);
         int end = FIXED_BYTES + Byte.toUnsignedInt(value[FIXED_BYTES - 1]);
         return new StoredTimer(
@@ -38,11 +38,11 @@ public record StoredTimer(long deadlineMs, int failures, int position, byte[] me
     }
 
     /** Why a queued timer waits. */
-    String describe() {
+    public String describe() {
         return failures == 0 ? "it waits for an earlier timer that has failed" : "failure " + failures + ": " + failure;
     }
 
-    byte[] encode() {
+    public byte[] encode() {
         byte[] text = failure.getBytes(UTF_8);
         return ByteBuffer.allocate(FIXED_BYTES + message.length + text.length)
                 .putLong(deadlineMs)

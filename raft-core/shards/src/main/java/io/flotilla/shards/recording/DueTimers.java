@@ -4,7 +4,7 @@ import io.flotilla.rocksdb.ReadView;
 import io.flotilla.shards.format.Names;
 import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Wire;
-import io.flotilla.shards.partition.RecordedTimers;
+import io.flotilla.shards.timers.RecordedTimers;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.HashMap;

@@ -12,10 +12,10 @@ import io.flotilla.shards.format.Wire;
 import io.flotilla.shards.partition.CallWatch;
 import io.flotilla.shards.partition.HiddenKeys;
 import io.flotilla.shards.partition.HiddenTotals;
-import io.flotilla.shards.partition.Inbox;
-import io.flotilla.shards.partition.Outbox;
-import io.flotilla.shards.partition.RecordedTimers;
-import io.flotilla.shards.partition.ReleaseLog;
+import io.flotilla.shards.mailbox.Inbox;
+import io.flotilla.shards.mailbox.Outbox;
+import io.flotilla.shards.timers.RecordedTimers;
+import io.flotilla.shards.mailbox.ReleaseLog;
 import io.flotilla.shards.partition.RequestIds;
 import io.flotilla.shards.partition.StoredMessage;
 import io.flotilla.shards.recording.FinishedCalls.Input;
@@ -42,6 +42,8 @@ public final class Preparer {
     public static final int MAX_TIMERS = 256;
 
     private static final byte[] NOTHING = {};
+    /** Leaves a command as it was proposed. */
+    private static final Runnable UNCHANGED = () -> {};
 
     private final long group;
     private final LeaderMachine application;
@@ -131,17 +133,19 @@ public final class Preparer {
         }
 
         void prepare(Opcode opcode, Wire.Reader in) {
-            if (opcode == Opcode.USER || opcode == Opcode.EXTENDED) {
-                command(Envelope.readHeader(opcode, in), in.rest());
-            } else if (opcode == Opcode.DELIVER) {
-                delivery(Delivery.read(in));
-            } else if (opcode == Opcode.SETTLE && !state.isHeld()) {
-                settlements(Settlement.readAll(in));
-            } else if (opcode == Opcode.FORGET_RELEASES) {
-                forgottenFence = in.number();
-            } else if (opcode == Opcode.FIRE) {
-                timers((int) Math.min(MAX_TIMERS, in.number(1, Integer.MAX_VALUE)));
-            }
+            // An expression, so that the compiler demands a case for each new opcode.
+            Runnable work = switch (opcode) {
+                case USER, EXTENDED -> () -> command(Envelope.readHeader(opcode, in), in.rest());
+                case DELIVER -> () -> delivery(Delivery.read(in));
+                case SETTLE -> state.isHeld() ? UNCHANGED : () -> settlements(Settlement.readAll(in));
+                case FORGET_RELEASES -> () -> forgottenFence = in.number();
+                case FIRE -> () -> timers((int) Math.min(MAX_TIMERS, in.number(1, Integer.MAX_VALUE)));
+                // These commands run no application code.
+                case DELIVERED, EXPECT, BEGIN, CANCEL, GIVE, TAKE, DROP, RETIRE, FENCE, RESOLVE, ENABLE, UPGRADE, HOLD, ACKNOWLEDGE, SET_CLOCK, RAISE_FORMAT, MARK_SIZE, RECORD_CALLS, HANDLED, SKIP, RENEW -> UNCHANGED;
+                // A caller may not propose these to a group with keys.
+                case LIST, STATE, REPORT, PAGE, FIND, EVENTS, TOTALS, RECEIVER, KEY, BACKLOG, SEARCH, RECORDED, RESIZE, ACCEPT_LOSS, REPLACE, RECONCILE, SURVIVORS -> UNCHANGED;
+            };
+            work.run();
         }
 
         private void command(Envelope.Header header, byte[] payload) {

@@ -1,6 +1,6 @@
 package io.flotilla.shards.recording;
 
-import io.flotilla.shards.partition.RecordedTimers;
+import io.flotilla.shards.timers.RecordedTimers;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
