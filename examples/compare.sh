@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
-# compare.sh [--rows=a,b] [--runs=3] [--systems=default,production,rocksdb,jraft,ratis,aeron,pebble,tan,etcd,rheakv,postgres] [--results=DIR]
+# compare.sh [--rows=a,b] [--runs=3] [--systems=default,production,rocksdb,jraft,ratis,aeron,pebble,tan,pebble-disk,etcd,rheakv,postgres] [--results=DIR]
 #   Runs Flotilla and other Raft systems in turn and writes one JSON line per run to examples/benchmark/results/ROW.jsonl.
 #   Then updates the table in examples/benchmark/SPEED.md, or prints it if --results is given.
 #   examples/benchmark/rows.txt defines the rows; all run by default. "default" is Flotilla with default settings, and
 #   "production" adds TLS, sessions, metrics and G1. "flotilla" runs the state machine on the protocol thread, and "rocksdb" stores each write.
+#   "pebble" and "tan" are dragonboat's log stores, and "pebble-disk" also stores each write.
 # compare.sh --table
 #   Regenerates the table and the charts from existing results.
 #
@@ -23,7 +24,7 @@ rows_file=$module/rows.txt
 peers=$module/peers/run.sh
 rows=all
 runs=3
-systems=default,production,rocksdb,jraft,ratis,aeron,pebble,tan,etcd,rheakv,postgres
+systems=default,production,rocksdb,jraft,ratis,aeron,pebble,tan,pebble-disk,etcd,rheakv,postgres
 results=$module/results
 table_only=false
 warmup=${WARMUP:-20}
@@ -32,7 +33,7 @@ native_warmup=${NATIVE_WARMUP:-$warmup}
 skipped=()
 
 usage() {
-  sed -n '2,16s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
+  sed -n '2,17s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
   exit 2
 }
 
@@ -69,9 +70,14 @@ unfit() {
     orders-*:postgres) [ -x "${PGBIN:-$(pg_config --bindir 2>/dev/null)}/initdb" ] || echo "PostgreSQL is not installed"; return ;;
     kv-*:* | store-*:* | orders-*:* | *:etcd | *:rheakv | *:postgres) echo "$other_kind"; return ;; # a library and a key-value store have no row in common
   esac
+  case $workload:$system in
+    busy:default | busy:rocksdb) return ;;
+    busy:pebble-disk) needs_go dragonboat; return ;;
+    busy:pebble | busy:tan) workload=write ;;
+    busy:* | *:rocksdb | *:pebble-disk) echo "$other_kind"; return ;;
+  esac
   case $system in
     flotilla | default | production) ;;
-    rocksdb) [[ $4 = busy-* && $groups -le 500 ]] || echo "$other_kind" ;;
     jraft | ratis) [ "$groups" -lt 500 ] || echo "cannot start that many groups on a machine of this size" ;;
     aeron) [ "$groups:$workload" = 1:write ] || echo "$other_kind" ;;
     pebble | tan)
@@ -79,8 +85,6 @@ unfit() {
         echo "$other_kind" # only writes touch the log store
       elif [ "$system" = tan ] && [ "$groups" -ge 500 ]; then
         echo "needs over 75 GB of disk from 500 groups on"
-      elif [ "$groups" -ge 2000 ]; then
-        echo "gives no result within 90 s from 2,000 groups on"
       else
         needs_go dragonboat
       fi ;;
@@ -204,9 +208,15 @@ run_flotilla() {
     "$here/benchmark.sh" "$1" "${@:5}" --groups="$2" --payload="$3" --window="$4" --warmup="$warmup" --seconds="$seconds"
 }
 
+# run_busy MACHINE GROUPS
+run_busy() {
+  JOPTS="-XX:+UseTransparentHugePages ${JOPTS-$few_cores}" \
+    "$here/benchmark.sh" busy --kill-all --machine="$1" --groups="$2" --warmup="$warmup" --seconds="$seconds"
+}
+
 defaults=(--apply-with-step=false --apply-workers=2 --machine=memory)
-run_default() { run_flotilla "$@" "${defaults[@]}"; }
-run_rocksdb() { run_flotilla "$@" --apply-with-step=false --apply-workers=2 --machine=rocksdb; }
+run_default() { if [ "$1" = busy ]; then run_busy memory "$2"; else run_flotilla "$@" "${defaults[@]}"; fi; }
+run_rocksdb() { run_busy shared "$2"; }
 run_production() { run_flotilla "$@" --production "${defaults[@]}"; }
 
 run_on_jvm() {
@@ -218,12 +228,14 @@ run_ratis() { run_on_jvm ratis "$@"; }
 run_aeron() { run_on_jvm aeron "$@"; }
 
 run_dragonboat() {
-  local from=$native_warmup
+  local from=$native_warmup workload=("--workload=$2")
+  [ "$2" != busy ] || workload=(--workload=write --restart)
   [ "$2" != idle ] || from=$warmup # all systems get the same time to settle
-  "$peers" dragonboat --store="$1" --workload="$2" --groups="$3" --payload="$4" --window="$5" --warmup="$from" --seconds="$seconds"
+  "$peers" dragonboat --store="$1" "${workload[@]}" --groups="$3" --payload="$4" --window="$5" --warmup="$from" --seconds="$seconds" "${@:6}"
 }
 
 run_pebble() { run_dragonboat pebble "$@"; }
+run_pebble-disk() { run_dragonboat pebble "$@" --on-disk; }
 run_tan() { run_dragonboat tan "$@"; }
 
 label() {
@@ -231,7 +243,7 @@ label() {
     jraft) echo sofa-jraft ;;
     aeron) echo aeron-cluster ;;
     default | production | rocksdb) echo "flotilla-$1" ;;
-    pebble | tan) echo "dragonboat-$1" ;;
+    pebble | tan | pebble-disk) echo "dragonboat-$1" ;;
     *) echo "$1" ;;
   esac
 }
@@ -258,7 +270,7 @@ choose_systems() {
   fit=()
   [ -n "$(cell "$row" 2)" ] || { say "no row \"$row\" in $rows_file; available rows:" $(all_rows); exit 2; }
   for system in ${systems//,/ }; do
-    reason=$(unfit "$system" "$(cell "$row" 2)" "$(cell "$row" 3)" "$row")
+    reason=$(unfit "$system" "$(cell "$row" 2)" "$(cell "$row" 3)")
     case $reason in
       '') fit+=("$system") ;;
       "$other_kind") ;;
@@ -314,7 +326,7 @@ compare_on_one_cluster() {
   for row in "$@"; do mv "$results/$row.jsonl.new" "$results/$row.jsonl"; done
 }
 
-figures() { grep -oE '"(ops_per_s|p50_us|p99_us|cpu_us_per_op|cpu_pct_of_one_core|all_leaders_ms|failed)":("[^"]*"|[^,}]*)' | tr '\n' ' ' | sed 's/^/  /;s/$/\n/' || true; }
+figures() { grep -oE '"(ops_per_s|p50_us|p99_us|cpu_us_per_op|cpu_pct_of_one_core|all_leaders_ms|restart_s|errors|failed)":("[^"]*"|[^,}]*)' | tr '\n' ' ' | sed 's/^/  /;s/$/\n/' || true; }
 
 table() {
   local page=()

@@ -14,6 +14,8 @@
   </properties>
 
   <dependencies>
+    <!-- The tutorial's state on disk. -->
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-rocksdb</artifactId><version>${project.version}</version></dependency>
     <!-- The simulator, for the last step of the tutorial on embedding. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-core</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <!-- Free ports and child JVMs for tests. -->

@@ -15,6 +15,8 @@
   <dependencies>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-logdb</artifactId><version>${flotilla.version}</version></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-transport</artifactId><version>${flotilla.version}</version></dependency>
+    <!-- Only for state on RocksDB. -->
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-rocksdb</artifactId><version>${flotilla.version}</version></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-testkit</artifactId><version>${flotilla.version}</version><scope>test</scope></dependency>
     <!-- Replaces Agrona 2, which needs a JVM flag. -->
     <dependency><groupId>org.agrona</groupId><artifactId>agrona</artifactId><version>1.23.1</version></dependency>

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -36,6 +37,10 @@ var (
 	window    = flag.Int("window", 64, "outstanding requests for each shard")
 	warmup    = flag.Int("warmup", 5, "seconds before the measurement")
 	seconds   = flag.Int("seconds", 10, "seconds of measurement")
+	onDisk    = flag.Bool("on-disk", false, "keep the states in one Pebble database for each host")
+	restart   = flag.Bool("restart", false, "after the load, kill all hosts and time their restart")
+	earlier   = flag.String("result", "", "set by a restart: the result of the load")
+	tick      = flag.Uint64("tick", 0, "milliseconds of a tick; 0 chooses by the number of shards")
 	directory = flag.String("dir", "", "an empty data directory on the disk to measure")
 )
 
@@ -72,8 +77,15 @@ func check(err error) {
 
 // tickMs is longer with many shards, whose ticks would otherwise take all the CPU time.
 func tickMs() uint64 {
-	if *groups >= 500 || *workload == "idle" {
+	switch {
+	case *tick > 0:
+		return *tick
+	case *workload == "idle":
 		return 50
+	case *groups >= 5000:
+		return 1000
+	case *groups >= 500:
+		return 200
 	}
 	return 5
 }
@@ -103,16 +115,35 @@ func startHosts() []*dragonboat.NodeHost {
 		check(err)
 		hosts = append(hosts, host)
 	}
-	newCounter := func(uint64, uint64) statemachine.IConcurrentStateMachine { return &counter{} }
-	for shard := 1; shard <= *groups; shard++ {
-		for i, host := range hosts {
-			check(host.StartConcurrentReplica(members, false, newCounter, config.Config{
-				ShardID: uint64(shard), ReplicaID: uint64(i + 1), CheckQuorum: true,
-				ElectionRTT: 1000 / tickMs(), HeartbeatRTT: 100 / tickMs(),
-			}))
-		}
+	var running sync.WaitGroup
+	for i, host := range hosts {
+		running.Add(1)
+		go func() {
+			defer running.Done()
+			startReplicas(host, uint64(i+1), members)
+		}()
 	}
+	running.Wait()
 	return hosts
+}
+
+// startReplicas sets an election timeout of 1 s, or of ten ticks if that is longer.
+func startReplicas(host *dragonboat.NodeHost, replica uint64, members map[uint64]dragonboat.Target) {
+	newCounter := func(uint64, uint64) statemachine.IConcurrentStateMachine { return &counter{} }
+	start := func(settings config.Config) error {
+		return host.StartConcurrentReplica(members, false, newCounter, settings)
+	}
+	if *onDisk {
+		db := openRows(filepath.Join(*directory, fmt.Sprint("state-", replica)))
+		newRows := func(shard, _ uint64) statemachine.IOnDiskStateMachine { return &rows{db, shard} }
+		start = func(settings config.Config) error { return host.StartOnDiskReplica(members, false, newRows, settings) }
+	}
+	election := max(10, 1000/tickMs())
+	for shard := 1; shard <= *groups; shard++ {
+		check(start(config.Config{
+			ShardID: uint64(shard), ReplicaID: replica, CheckQuorum: true, ElectionRTT: election, HeartbeatRTT: election / 10,
+		}))
+	}
 }
 
 // awaitLeader returns the replica id of the shard's leader, once the host knows one.
@@ -131,7 +162,8 @@ func spreadLeaders(hosts []*dragonboat.NodeHost) map[uint64]*dragonboat.NodeHost
 	for shard := uint64(1); shard <= uint64(*groups); shard++ {
 		wanted := shard%replicas + 1
 		leader := awaitLeader(hosts[wanted-1], shard)
-		for attempt := 0; leader != wanted && attempt < 200; attempt++ {
+		// Random elections spread many leaders evenly enough.
+		for attempt := 0; *groups < 500 && leader != wanted && attempt < 200; attempt++ {
 			_ = hosts[leader-1].RequestLeaderTransfer(shard, wanted) // the next attempt repeats a failed request
 			time.Sleep(5 * time.Millisecond)
 			leader = awaitLeader(hosts[wanted-1], shard)
@@ -152,12 +184,20 @@ func main() {
 	}
 	began := time.Now()
 	hosts := startHosts()
+	if *earlier != "" {
+		var result map[string]any
+		check(json.Unmarshal([]byte(*earlier), &result))
+		awaitCaughtUp(hosts)
+		result["restart_s"] = time.Since(began).Seconds()
+		check(json.NewEncoder(os.Stdout).Encode(result))
+		return
+	}
 	for shard := 1; shard <= *groups; shard++ {
 		awaitLeader(hosts[0], uint64(shard))
 	}
 	result := map[string]any{
 		"workload": *workload, "groups": *groups, "payload": *payload, "window": *window, "warmup_s": *warmup,
-		"go": runtime.Version(), "all_leaders_ms": time.Since(began).Milliseconds(),
+		"go": runtime.Version(), "all_leaders_ms": time.Since(began).Milliseconds(), "tick_ms": tickMs(),
 	}
 	if *workload == "idle" {
 		elapsed, cpu := measure(&atomic.Bool{})
@@ -169,5 +209,8 @@ func main() {
 	var memory runtime.MemStats
 	runtime.ReadMemStats(&memory)
 	result["heap_kb_per_group_replica"] = float64(memory.HeapAlloc) / 1024 / float64(*groups) / replicas
+	if *restart {
+		killAndRestart(result)
+	}
 	check(json.NewEncoder(os.Stdout).Encode(result))
 }

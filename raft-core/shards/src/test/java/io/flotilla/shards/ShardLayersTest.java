@@ -30,7 +30,20 @@ class ShardLayersTest {
     private static final Path SHARD_SOURCES = Path.of("src/main/java/io/flotilla/shards");
     /** Each may use only the later ones. */
     private static final List<String> SHARD_PACKAGES = List.of(
-            "host", "move", "repair", "events", "messages", "machine", "recording", "inspection", "search", "mailbox", "timers", "partition", "client", "format");
+            "host",
+            "move",
+            "repair",
+            "events",
+            "messages",
+            "machine",
+            "recording",
+            "inspection",
+            "search",
+            "mailbox",
+            "timers",
+            "partition",
+            "client",
+            "format");
     /** The public classes that lie above the packages. All packages may use the other public types. */
     private static final List<String> ENTRY_POINTS =
             List.of("Shards", "TypedShards", "ShardService", "ShardServer", "InMemoryShards", "ShardInspector");

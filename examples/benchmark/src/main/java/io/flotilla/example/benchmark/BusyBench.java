@@ -39,6 +39,11 @@ public final class BusyBench {
                     "No load: time the first start, add 100 rows to each group, kill all hosts, and time their restart.")
     private boolean starts;
 
+    @Option(
+            names = "--kill-all",
+            description = "After the load, kill all hosts instead of one, and time their restart.")
+    private boolean killsAll;
+
     @Option(names = "--warmup", description = "Seconds of load before the measurement.")
     private int warmupSeconds = 60;
 
@@ -77,6 +82,10 @@ public final class BusyBench {
         try {
             bench.start(line);
             if (bench.starts) {
+                bench.ask(bench.hosts, BusyHost.FILL);
+                bench.measureRestartOfAll(line);
+            } else if (bench.killsAll) {
+                bench.measureLoad(line);
                 bench.measureRestartOfAll(line);
             } else {
                 bench.measureLoad(line);
@@ -112,14 +121,14 @@ public final class BusyBench {
     }
 
     private void measureRestartOfAll(JsonLine line) throws IOException, InterruptedException {
-        ask(hosts, BusyHost.FILL);
         hosts.forEach(ChildJvm::kill);
         long startNs = System.nanoTime();
         for (int number = 0; number < hosts.size(); number++) {
             hosts.set(number, launch(number));
         }
         awaitReady(startNs);
-        line.put("restart_s", secondsSince(startNs)).put("peak_rss_mb", peakResidentKb / 1024);
+        line.put("restart_s", secondsSince(startNs))
+                .put(starts ? "peak_rss_mb" : "peak_rss_with_restart_mb", peakResidentKb / 1024);
     }
 
     /** The host gets a heap of 512 MB, or 2 GB for over 50,000 groups, and this JVM's -XX flags. */

@@ -20,6 +20,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import org.HdrHistogram.Histogram;
 
@@ -46,6 +47,7 @@ public final class BusyHost {
     static final int FILLED_ROWS = 100;
 
     private static final int CONCURRENT_FILLS = 500;
+    private static final int FAILURES_PER_LINE = 50;
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final byte[] PAYLOAD = new byte[16];
 
@@ -67,7 +69,7 @@ public final class BusyHost {
     private final int number;
     private final AtomicIntegerArray writing;
     private final LongAdder writes = new LongAdder();
-    private final LongAdder failures = new LongAdder();
+    private final AtomicLong failures = new AtomicLong();
     private final Latencies latencies = new Latencies();
 
     private BusyHost(NodeHost host, int number, int groups) {
@@ -142,7 +144,7 @@ public final class BusyHost {
                             host.health().ready(),
                             misplaced,
                             writes.sum(),
-                            failures.sum(),
+                            failures.get(),
                             period.getValueAtPercentile(50),
                             period.getValueAtPercentile(99),
                             Meter.residentKb(),
@@ -177,7 +179,9 @@ public final class BusyHost {
                 writes.increment();
                 latencies.record(System.nanoTime() - startNs);
             } else {
-                failures.increment();
+                if (failures.getAndIncrement() % FAILURES_PER_LINE == 0) {
+                    System.err.println(Cluster.hostId(number) + ": " + failure);
+                }
             }
             if (failure == null && leads(group)) {
                 write(group);

@@ -19,20 +19,6 @@ final class GroupsChart {
     private static final int HEIGHT = 230;
     private static final int LABEL_HEIGHT = 15;
 
-    private record Series(List<String> systems, String title, String colour) {
-        /** The median of the fastest of the systems. */
-        OptionalDouble ops(RowResults results) {
-            return systems.stream()
-                    .flatMapToDouble(system -> results.median(system, Metric.OPS).stream())
-                    .max();
-        }
-    }
-
-    private static final List<Series> SERIES = List.of(
-            new Series(List.of(RowResults.DEFAULT), "Flotilla, in memory", "#1f6feb"),
-            new Series(List.of("flotilla-rocksdb"), "Flotilla, on RocksDB", "#1a7f37"),
-            new Series(List.of("dragonboat-pebble", "dragonboat-tan"), "dragonboat, faster store", "#6e7781"));
-
     private GroupsChart() {}
 
     /** Whether a row belongs to this chart instead of the table. */
@@ -40,14 +26,21 @@ final class GroupsChart {
         return row.id().startsWith(PREFIX);
     }
 
+    /** The results of this chart's rows, by their number of groups. */
+    static SortedMap<Integer, RowResults> read(List<Row> rows, Path results) throws IOException {
+        SortedMap<Integer, RowResults> byGroups = new TreeMap<>();
+        for (Row row : rows.stream().filter(GroupsChart::shows).toList()) {
+            byGroups.put(Integer.parseInt(row.id().substring(PREFIX.length())), RowResults.read(results, row));
+        }
+        return byGroups;
+    }
+
     /** The rows are evenly spaced, and the throughput scale starts at zero. A run that failed has no point. */
     static String render(List<Row> rows, Path results) throws IOException {
-        SortedMap<Integer, RowResults> byGroups = new TreeMap<>();
+        SortedMap<Integer, RowResults> byGroups = read(rows, results);
         double highest = 1;
-        for (Row row : rows.stream().filter(GroupsChart::shows).toList()) {
-            RowResults found = RowResults.read(results, row);
-            byGroups.put(Integer.parseInt(row.id().substring(PREFIX.length())), found);
-            for (Series series : SERIES) {
+        for (RowResults found : byGroups.values()) {
+            for (BusySeries series : BusySeries.values()) {
                 highest = Math.max(highest, series.ops(found).orElse(0));
             }
         }
@@ -57,9 +50,9 @@ final class GroupsChart {
             body.append(text(x(column++, byGroups.size()), BOTTOM + 20, "black", Metric.OPS.format(groups)));
         }
         List<RowResults> columns = List.copyOf(byGroups.values());
-        for (int i = 0; i < SERIES.size(); i++) {
-            Series series = SERIES.get(i);
-            body.append(text(600, 22 + 18 * i, series.colour, series.title));
+        for (int i = 0; i < BusySeries.values().length; i++) {
+            BusySeries series = BusySeries.values()[i];
+            body.append(text(600, 22 + 18 * i, series.colour(), series.title()));
             appendLine(body, series, columns, highest);
         }
         return """
@@ -73,7 +66,7 @@ final class GroupsChart {
                 """.formatted(BOTTOM, BOTTOM, body);
     }
 
-    private static void appendLine(StringBuilder body, Series series, List<RowResults> columns, double highest) {
+    private static void appendLine(StringBuilder body, BusySeries series, List<RowResults> columns, double highest) {
         StringJoiner points = new StringJoiner(" ");
         for (int column = 0; column < columns.size(); column++) {
             OptionalDouble ops = series.ops(columns.get(column));
@@ -81,22 +74,22 @@ final class GroupsChart {
                 long x = x(column, columns.size());
                 long y = y(ops.getAsDouble(), highest);
                 points.add(x + "," + y);
-                body.append("<circle cx='%s' cy='%s' r='3' fill='%s'/>".formatted(x, y, series.colour))
+                body.append("<circle cx='%s' cy='%s' r='3' fill='%s'/>".formatted(x, y, series.colour()))
                         .append(text(
                                 column == 0 ? x - 18 : x + 14,
                                 labelY(ops.getAsDouble(), columns.get(column), highest),
-                                series.colour,
+                                series.colour(),
                                 Metric.OPS.format(ops.getAsDouble())));
             }
         }
-        body.append(
-                "<polyline points='%s' fill='none' stroke='%s' stroke-width='2'/>\n".formatted(points, series.colour));
+        body.append("<polyline points='%s' fill='none' stroke='%s' stroke-width='2'/>\n"
+                .formatted(points, series.colour()));
     }
 
     /** A label is above its point, and above the labels of the lower points. */
     private static long labelY(double ops, RowResults column, double highest) {
         long y = y(ops, highest) - LABEL_HEIGHT;
-        for (Series series : SERIES) {
+        for (BusySeries series : BusySeries.values()) {
             double other = series.ops(column).orElse(ops);
             if (other < ops) {
                 y = Math.min(y, labelY(other, column, highest) - LABEL_HEIGHT);

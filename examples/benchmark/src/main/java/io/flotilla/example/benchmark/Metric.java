@@ -10,6 +10,7 @@ enum Metric {
     CPU("cpu", "cpu_us_per_op", "CPU per op", false, Unit.MICROS_OF_CPU),
     ALLOC("alloc", "alloc_bytes_per_op", "allocated per op", false, Unit.BYTES),
     LEADERS("leaders", "all_leaders_ms", "all leaders after", false, Unit.MILLIS),
+    RESTART("restart", "restart_s", "restart", false, Unit.SECONDS),
     THREADS("threads", "threads", "threads", false, Unit.COUNT),
     HEAP("heap", "heap_kb_per_group_replica", "heap per replica", false, Unit.KILOBYTES),
     CORE("core", "cpu_pct_of_one_core", "CPU of one core", false, Unit.PERCENT);
@@ -18,6 +19,7 @@ enum Metric {
         COUNT,
         BYTES,
         KILOBYTES,
+        SECONDS,
         MILLIS,
         MICROS,
         MICROS_OF_CPU,
@@ -75,6 +77,7 @@ enum Metric {
             case COUNT -> formatGrouped(value);
             case BYTES -> formatGrouped(value) + " B";
             case KILOBYTES -> formatFixed(value) + " KB";
+            case SECONDS -> formatGrouped(Math.ceil(value)) + " s";
             case MILLIS -> formatGrouped(value) + " ms";
             case MICROS -> formatMicros(value);
             case MICROS_OF_CPU -> formatFixed(value) + " µs";

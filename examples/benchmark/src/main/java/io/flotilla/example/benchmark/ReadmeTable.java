@@ -5,20 +5,27 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.OptionalDouble;
 import java.util.StringJoiner;
+import java.util.stream.Stream;
 
 /** Renders the README's headline figures from the raw results. */
 final class ReadmeTable {
-    private static final List<String> ROWS = List.of(
-            "write-48x16-w256",
-            "write-48x1k-w64",
-            "read-48-w1",
-            "write-1x128-w1024",
-            "kv-put-2k-c64",
-            "store-write-c512",
-            "orders-rate",
-            "orders-fixed");
+    private static final List<String> ROWS =
+            List.of("write-48x16-w256", "read-48-w1", "write-1x128-w1024", "orders-rate");
 
     private ReadmeTable() {}
+
+    /** The table of busy groups. It has a line for each number of groups, with the rate and the time of a restart. */
+    static String renderGroups(List<Row> rows, Path results) throws IOException {
+        StringJoiner head = new StringJoiner(" | ", "| ", " |\n").add("Busy groups");
+        Stream.of(BusySeries.values()).forEach(series -> head.add(series.title()));
+        StringBuilder out = new StringBuilder(head + "| ---: |" + " ---: |".repeat(BusySeries.values().length) + "\n");
+        GroupsChart.read(rows, results).forEach((groups, found) -> {
+            StringJoiner line = new StringJoiner(" | ", "| ", " |\n").add(Metric.OPS.format(groups));
+            Stream.of(BusySeries.values()).forEach(series -> line.add(cell(series, found)));
+            out.append(line);
+        });
+        return out.toString();
+    }
 
     static String render(List<Row> rows, Path results) throws IOException {
         StringBuilder out = new StringBuilder(
@@ -37,6 +44,14 @@ final class ReadmeTable {
                     .add(peer == null ? "–" : cell(row, found, peer.system()) + " (" + peer.system() + ")"));
         }
         return out.toString();
+    }
+
+    private static String cell(BusySeries series, RowResults found) {
+        OptionalDouble rate = series.ops(found);
+        OptionalDouble restart = series.median(found, Metric.RESTART);
+        return rate.isEmpty() || restart.isEmpty()
+                ? "–"
+                : Metric.OPS.format(rate.getAsDouble()) + "/s; " + Metric.RESTART.format(restart.getAsDouble());
     }
 
     private static String cell(Row row, RowResults found, String system) {

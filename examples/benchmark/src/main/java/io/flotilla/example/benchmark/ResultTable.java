@@ -16,6 +16,7 @@ import java.util.TreeSet;
  */
 public final class ResultTable {
     static final String BEGIN = "<!-- benchmark table: written by examples/compare.sh -->";
+    static final String BEGIN_GROUPS = "<!-- table of busy groups: written by examples/compare.sh -->";
     static final String END = "<!-- end of benchmark table -->";
 
     private ResultTable() {}
@@ -30,7 +31,7 @@ public final class ResultTable {
             Files.writeString(page.resolveSibling(ResultChart.FILE), ResultChart.render(rows, results));
             Files.writeString(page.resolveSibling(GroupsChart.FILE), GroupsChart.render(rows, results));
             Path readme = page.resolveSibling("../../README.md");
-            Files.writeString(readme, replaceIn(Files.readString(readme), ReadmeTable.render(rows, results)));
+            Files.writeString(readme, replaceInReadme(Files.readString(readme), rows, results));
         } else {
             System.out.print(table);
         }
@@ -59,13 +60,22 @@ public final class ResultTable {
      * @throws IllegalArgumentException if the page has no markers
      */
     static String replaceIn(String page, String table) {
-        int begin = page.indexOf(BEGIN);
-        int end = page.indexOf(END);
+        return replaceAfter(BEGIN, page, table);
+    }
+
+    static String replaceInReadme(String readme, List<Row> rows, Path results) throws IOException {
+        String withGroups = replaceAfter(BEGIN_GROUPS, readme, ReadmeTable.renderGroups(rows, results));
+        return replaceIn(withGroups, ReadmeTable.render(rows, results));
+    }
+
+    private static String replaceAfter(String marker, String page, String table) {
+        int begin = page.indexOf(marker);
+        int end = page.indexOf(END, begin);
         if (begin < 0 || end < begin) {
             throw new IllegalArgumentException(
-                    "table markers not found: expected \"" + BEGIN + "\" and \"" + END + "\"");
+                    "table markers not found: expected \"" + marker + "\" and \"" + END + "\"");
         }
-        return page.substring(0, begin) + BEGIN + "\n" + table + page.substring(end);
+        return page.substring(0, begin) + marker + "\n" + table + page.substring(end);
     }
 
     private static void append(StringBuilder out, Row row, RowResults found) {

@@ -45,6 +45,7 @@ final class ResultTableTest {
 
         assertThat(ResultTable.render(rows, results)).doesNotContain("many");
         assertThat(GroupsChart.render(rows, results)).contains(">2,000<", "points='50,175 660,60'", "points='50,267'");
+        assertThat(ReadmeTable.renderGroups(rows, results)).contains("| 1 | 500/s; 3 s | 100/s; 3 s | – | – |");
     }
 
     @Test
@@ -93,9 +94,9 @@ final class ResultTableTest {
     void readmeHasTheTableOfTheCommittedResults() throws IOException {
         Path module = Path.of(System.getProperty("project.basedir"));
         String readme = Files.readString(module.resolve("../../README.md"));
-        String table = ReadmeTable.render(
-                Row.parse(Files.readAllLines(module.resolve("rows.txt"))), module.resolve("results"));
-        assertThat(ResultTable.replaceIn(readme, table)).isEqualTo(readme);
+        List<Row> rows = Row.parse(Files.readAllLines(module.resolve("rows.txt")));
+        assertThat(ResultTable.replaceInReadme(readme, rows, module.resolve("results")))
+                .isEqualTo(readme);
     }
 
     @Test
@@ -117,6 +118,7 @@ final class ResultTableTest {
                 .put("ops_per_s", ops)
                 .put("p50_us", p50)
                 .put("cpu_us_per_op", 0.5)
+                .put("restart_s", 2.5)
                 .toString();
     }
 }

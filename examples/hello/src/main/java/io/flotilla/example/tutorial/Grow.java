@@ -24,7 +24,7 @@ public final class Grow {
         }
     }
 
-    private static PlacementConfig.Host entry(String id) {
+    static PlacementConfig.Host entry(String id) {
         return new PlacementConfig.Host(Hosts.address(id), "zone-" + id, /* leaving= */ false);
     }
 

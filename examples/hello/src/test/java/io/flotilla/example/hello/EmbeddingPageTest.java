@@ -14,10 +14,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The page on embedding shows what its programs print. */
+/** The pages on embedding show what their programs print. */
 @Tag("slow")
 class EmbeddingPageTest {
-    private static final Path PAGE = Path.of("../../raft-core/docs/embed/tutorial.md");
+    private static final Path PAGES = Path.of("../../raft-core/docs/embed");
 
     @Test
     void oneHostServesAWriteAndARead(@TempDir Path directory) throws Exception {
@@ -38,12 +38,21 @@ class EmbeddingPageTest {
         assertPrints(directory, freePorts(), "AddToAll", "voters after the restart: [a, b, c, d]");
     }
 
+    @Test
+    @Tag("long")
+    void groupsOnDiskKeepTheirWritesAfterAKill(@TempDir Path directory) throws Exception {
+        String ports = freePorts();
+        assertPrints(directory, ports, "OnDisk", "visits for each group: 1.0");
+        assertPrints(directory, ports, "OnDisk", "visits for each group: 2.0");
+    }
+
     private static void assertPrints(Path directory, String ports, String program, String... lines) throws Exception {
         Path output = directory.resolve(program + ".out");
         List<String> command = ChildJvm.bareCommand(
                 Class.forName("io.flotilla.example.tutorial." + program),
                 "-Djava.io.tmpdir=" + directory,
-                "-Dports=" + ports);
+                "-Dports=" + ports,
+                "-Dgroups=200");
         Process process = new ProcessBuilder(command)
                 .directory(directory.toFile())
                 .redirectErrorStream(true)
@@ -57,7 +66,9 @@ class EmbeddingPageTest {
         assertThat(process.exitValue()).as("%s", Files.readString(output)).isZero();
         assertThat(Files.readAllLines(output)).containsSubsequence(lines);
         for (String line : lines) {
-            assertThat(PAGE).content().contains("`" + line + "`");
+            assertThat(PAGES.resolve(program.equals("OnDisk") ? "rocksdb.md" : "tutorial.md"))
+                    .content()
+                    .contains("`" + line + "`");
         }
     }
 

@@ -1,14 +1,5 @@
 package io.flotilla.shards.inspection;
 
-import io.flotilla.shards.partition.ParkedMessages;
-import io.flotilla.shards.partition.HiddenTotals;
-import io.flotilla.shards.partition.StoredMessage;
-import io.flotilla.shards.partition.EventTable;
-import io.flotilla.shards.timers.RecordedTimers;
-import io.flotilla.shards.partition.StoredTimer;
-import io.flotilla.shards.partition.CallWatch;
-import io.flotilla.shards.partition.HiddenKeys;
-import io.flotilla.shards.partition.HiddenRows;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.rocksdb.ReadView;
@@ -20,6 +11,15 @@ import io.flotilla.shards.format.Origin;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.Wire;
+import io.flotilla.shards.partition.CallWatch;
+import io.flotilla.shards.partition.EventTable;
+import io.flotilla.shards.partition.HiddenKeys;
+import io.flotilla.shards.partition.HiddenRows;
+import io.flotilla.shards.partition.HiddenTotals;
+import io.flotilla.shards.partition.ParkedMessages;
+import io.flotilla.shards.partition.StoredMessage;
+import io.flotilla.shards.partition.StoredTimer;
+import io.flotilla.shards.timers.RecordedTimers;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

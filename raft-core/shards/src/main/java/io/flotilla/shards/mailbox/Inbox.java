@@ -1,9 +1,5 @@
 package io.flotilla.shards.mailbox;
 
-import io.flotilla.shards.partition.Calls;
-import io.flotilla.shards.partition.HiddenTotals;
-import io.flotilla.shards.partition.Scope;
-import io.flotilla.shards.partition.HiddenKeys;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.shards.format.Delivery;
@@ -13,6 +9,10 @@ import io.flotilla.shards.format.Origin;
 import io.flotilla.shards.format.Receiver;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.Wire;
+import io.flotilla.shards.partition.Calls;
+import io.flotilla.shards.partition.HiddenKeys;
+import io.flotilla.shards.partition.HiddenTotals;
+import io.flotilla.shards.partition.Scope;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,9 +1,5 @@
 package io.flotilla.shards.mailbox;
 
-import io.flotilla.shards.partition.Calls;
-import io.flotilla.shards.partition.StoredMessage;
-import io.flotilla.shards.partition.Scope;
-import io.flotilla.shards.partition.HiddenKeys;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.rocksdb.ReadView;
@@ -15,6 +11,10 @@ import io.flotilla.shards.format.Receiver;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.Settlement;
 import io.flotilla.shards.format.ShardState;
+import io.flotilla.shards.partition.Calls;
+import io.flotilla.shards.partition.HiddenKeys;
+import io.flotilla.shards.partition.Scope;
+import io.flotilla.shards.partition.StoredMessage;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,10 +1,10 @@
 package io.flotilla.shards.mailbox;
 
-import io.flotilla.shards.partition.HiddenTotals;
-import io.flotilla.shards.partition.HiddenKeys;
-import io.flotilla.shards.partition.HiddenRows;
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.rocksdb.WriteView;
+import io.flotilla.shards.partition.HiddenKeys;
+import io.flotilla.shards.partition.HiddenRows;
+import io.flotilla.shards.partition.HiddenTotals;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.IntConsumer;

@@ -1,11 +1,11 @@
 package io.flotilla.shards.mailbox;
 
-import io.flotilla.shards.partition.StoredMessage;
-import io.flotilla.shards.partition.HiddenKeys;
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.ShardState;
+import io.flotilla.shards.partition.HiddenKeys;
+import io.flotilla.shards.partition.StoredMessage;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

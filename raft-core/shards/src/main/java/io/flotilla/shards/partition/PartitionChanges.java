@@ -31,7 +31,8 @@ public final class PartitionChanges extends PartitionView.Writable implements Pa
     private @Nullable Rejection rejection;
 
     /** @param sender null unless the call applies a message */
-    public PartitionChanges(PartitionMachine application, Scope scope, long hash, byte[] key, byte @Nullable [] sender) {
+    public PartitionChanges(
+            PartitionMachine application, Scope scope, long hash, byte[] key, byte @Nullable [] sender) {
         super(scope.store, RowKeys.prefix(hash, key));
         this.scope = scope;
         this.hash = hash;

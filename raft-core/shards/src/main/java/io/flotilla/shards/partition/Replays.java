@@ -107,7 +107,8 @@ public final class Replays implements Calls {
 
     @Override
     public void giveBack(Scope scope, byte[] row, byte[] value, String reason, int position) {
-        if (!(replay(scope, RowKeys.hashOf(row), HiddenKeys.routingKey(row), position) instanceof Outcome.Ended ended)) {
+        if (!(replay(scope, RowKeys.hashOf(row), HiddenKeys.routingKey(row), position)
+                instanceof Outcome.Ended ended)) {
             return;
         }
         byte[] result = ended.result();
@@ -135,7 +136,8 @@ public final class Replays implements Calls {
             }
         } catch (OutsideLimits | Wire.Malformed e) { // every replica throws these alike
             scope.hidden.rollbackToSavepoint();
-            return new Outcome.Ended(Envelope.error(e instanceof KeyTooLarge ? TOO_LARGE_TO_DELETE : String.valueOf(e.getMessage())));
+            return new Outcome.Ended(
+                    Envelope.error(e instanceof KeyTooLarge ? TOO_LARGE_TO_DELETE : String.valueOf(e.getMessage())));
         }
         onReplayed.accept(recording);
         return new Outcome.Ended(recording.result());

@@ -9,16 +9,16 @@ import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.Settlement;
 import io.flotilla.shards.format.ShardState;
 import io.flotilla.shards.format.Wire;
+import io.flotilla.shards.mailbox.Inbox;
+import io.flotilla.shards.mailbox.Outbox;
+import io.flotilla.shards.mailbox.ReleaseLog;
 import io.flotilla.shards.partition.CallWatch;
 import io.flotilla.shards.partition.HiddenKeys;
 import io.flotilla.shards.partition.HiddenTotals;
-import io.flotilla.shards.mailbox.Inbox;
-import io.flotilla.shards.mailbox.Outbox;
-import io.flotilla.shards.timers.RecordedTimers;
-import io.flotilla.shards.mailbox.ReleaseLog;
 import io.flotilla.shards.partition.RequestIds;
 import io.flotilla.shards.partition.StoredMessage;
 import io.flotilla.shards.recording.FinishedCalls.Input;
+import io.flotilla.shards.timers.RecordedTimers;
 import io.flotilla.statemachine.managed.Preparation;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -141,9 +141,45 @@ public final class Preparer {
                 case FORGET_RELEASES -> () -> forgottenFence = in.number();
                 case FIRE -> () -> timers((int) Math.min(MAX_TIMERS, in.number(1, Integer.MAX_VALUE)));
                 // These commands run no application code.
-                case DELIVERED, EXPECT, BEGIN, CANCEL, GIVE, TAKE, DROP, RETIRE, FENCE, RESOLVE, ENABLE, UPGRADE, HOLD, ACKNOWLEDGE, SET_CLOCK, RAISE_FORMAT, MARK_SIZE, RECORD_CALLS, HANDLED, SKIP, RENEW -> UNCHANGED;
+                case DELIVERED,
+                        EXPECT,
+                        BEGIN,
+                        CANCEL,
+                        GIVE,
+                        TAKE,
+                        DROP,
+                        RETIRE,
+                        FENCE,
+                        RESOLVE,
+                        ENABLE,
+                        UPGRADE,
+                        HOLD,
+                        ACKNOWLEDGE,
+                        SET_CLOCK,
+                        RAISE_FORMAT,
+                        MARK_SIZE,
+                        RECORD_CALLS,
+                        HANDLED,
+                        SKIP,
+                        RENEW -> UNCHANGED;
                 // A caller may not propose these to a group with keys.
-                case LIST, STATE, REPORT, PAGE, FIND, EVENTS, TOTALS, RECEIVER, KEY, BACKLOG, SEARCH, RECORDED, RESIZE, ACCEPT_LOSS, REPLACE, RECONCILE, SURVIVORS -> UNCHANGED;
+                case LIST,
+                        STATE,
+                        REPORT,
+                        PAGE,
+                        FIND,
+                        EVENTS,
+                        TOTALS,
+                        RECEIVER,
+                        KEY,
+                        BACKLOG,
+                        SEARCH,
+                        RECORDED,
+                        RESIZE,
+                        ACCEPT_LOSS,
+                        REPLACE,
+                        RECONCILE,
+                        SURVIVORS -> UNCHANGED;
             };
             work.run();
         }

@@ -1,8 +1,5 @@
 package io.flotilla.shards.search;
 
-import io.flotilla.shards.partition.MustWait;
-import io.flotilla.shards.partition.PartitionView;
-import io.flotilla.shards.partition.HiddenKeys;
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.shards.MatchPage;
 import io.flotilla.shards.format.Failures;
@@ -12,6 +9,9 @@ import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.ShardLimits;
 import io.flotilla.shards.format.ShardState;
 import io.flotilla.shards.format.Wire;
+import io.flotilla.shards.partition.HiddenKeys;
+import io.flotilla.shards.partition.MustWait;
+import io.flotilla.shards.partition.PartitionView;
 import io.flotilla.statemachine.DamagedStateException;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,8 +1,5 @@
 package io.flotilla.shards.search;
 
-import io.flotilla.shards.partition.MustWait;
-import io.flotilla.shards.partition.PartitionView;
-import io.flotilla.shards.partition.HiddenKeys;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.rocksdb.ReadView;
@@ -15,6 +12,9 @@ import io.flotilla.shards.format.SearchQuery;
 import io.flotilla.shards.format.ShardLimits;
 import io.flotilla.shards.format.ShardState;
 import io.flotilla.shards.format.SortPositions;
+import io.flotilla.shards.partition.HiddenKeys;
+import io.flotilla.shards.partition.MustWait;
+import io.flotilla.shards.partition.PartitionView;
 import io.flotilla.statemachine.DamagedStateException;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,10 +1,10 @@
 package io.flotilla.shards.search;
 
-import io.flotilla.shards.partition.Queries;
-import io.flotilla.shards.partition.PartitionView;
-import io.flotilla.shards.partition.CallWatch;
 import io.flotilla.FlotillaException;
 import io.flotilla.shards.format.FindQuery;
+import io.flotilla.shards.partition.CallWatch;
+import io.flotilla.shards.partition.PartitionView;
+import io.flotilla.shards.partition.Queries;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the application's query on the keys of one page of a search, and tells when the page's time is up. */

@@ -1,17 +1,17 @@
 package io.flotilla.shards.timers;
 
-import io.flotilla.shards.partition.PartitionChanges;
-import io.flotilla.shards.partition.PostponedTimers;
-import io.flotilla.shards.partition.KeyTooLarge;
-import io.flotilla.shards.partition.HiddenTotals;
-import io.flotilla.shards.partition.Scope;
-import io.flotilla.shards.partition.CallWatch;
-import io.flotilla.shards.partition.HiddenKeys;
-import io.flotilla.shards.partition.HiddenRows;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.shards.PartitionMachine;
 import io.flotilla.shards.format.RowKeys;
+import io.flotilla.shards.partition.CallWatch;
+import io.flotilla.shards.partition.HiddenKeys;
+import io.flotilla.shards.partition.HiddenRows;
+import io.flotilla.shards.partition.HiddenTotals;
+import io.flotilla.shards.partition.KeyTooLarge;
+import io.flotilla.shards.partition.PartitionChanges;
+import io.flotilla.shards.partition.PostponedTimers;
+import io.flotilla.shards.partition.Scope;
 import io.flotilla.statemachine.CommandFailedException;
 import io.flotilla.statemachine.DamagedStateException;
 import java.util.ArrayList;

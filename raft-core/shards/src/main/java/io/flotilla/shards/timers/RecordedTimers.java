@@ -1,10 +1,5 @@
 package io.flotilla.shards.timers;
 
-import io.flotilla.shards.partition.Replays;
-import io.flotilla.shards.partition.HiddenTotals;
-import io.flotilla.shards.partition.Scope;
-import io.flotilla.shards.partition.StoredTimer;
-import io.flotilla.shards.partition.HiddenKeys;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.rocksdb.ReadView;
@@ -13,6 +8,11 @@ import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.Wire;
+import io.flotilla.shards.partition.HiddenKeys;
+import io.flotilla.shards.partition.HiddenTotals;
+import io.flotilla.shards.partition.Replays;
+import io.flotilla.shards.partition.Scope;
+import io.flotilla.shards.partition.StoredTimer;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
