@@ -54,6 +54,9 @@ case ${1:-} in
   dragonboat)
     build_with_go dragonboat
     make_directories
+    cd "$data"
+    # The default queues take 1 MB for each replica, which slows the busy- rows. Dragonboat reads this file when it loads.
+    [[ " $* " != *' --restart '* ]] || cp "$peers/dragonboat/small-queues.json" dragonboat-soft-settings.json
     "$peers/target/dragonboat" "--dir=$data" "${@:2}" ;;
   kvload | etcd)
     build_with_go "$1"

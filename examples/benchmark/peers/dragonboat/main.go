@@ -84,8 +84,10 @@ func tickMs() uint64 {
 		return 50
 	case *groups >= 5000:
 		return 1000
-	case *groups >= 500:
+	case *groups >= 2000:
 		return 200
+	case *groups >= 500:
+		return 50
 	}
 	return 5
 }
