@@ -5,7 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.flotilla.ClusterClient;
 import io.flotilla.rocksdb.ReadView;
+import io.flotilla.rocksdb.RocksDbStateMachine;
 import io.flotilla.rocksdb.RocksDbStores;
+import io.flotilla.rocksdb.SharedRocksDb;
 import io.flotilla.rocksdb.WriteView;
 import io.flotilla.server.ClusterServer;
 import io.flotilla.server.ServerSettings;
@@ -23,9 +25,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** Three servers of a sharded service, on the loopback ports that its stored sample records. */
+/** Three servers of a service, on the loopback ports that its stored sample records. */
 final class ReleasedService implements AutoCloseable {
     static final Duration TIMEOUT = Duration.ofSeconds(60);
     static final int VERSION = 2;
@@ -33,7 +36,7 @@ final class ReleasedService implements AutoCloseable {
     final List<ServerSettings> settings;
     final ClusterClient client;
 
-    private final List<RocksDbStores> stores = new ArrayList<>();
+    private final List<Runnable> storeClosers = new ArrayList<>();
     private final List<ClusterServer> servers = new ArrayList<>();
 
     /** Stores each command under its revision, so a read shows their order and any repetition. */
@@ -88,11 +91,27 @@ final class ReleasedService implements AutoCloseable {
     void start(Function<RocksDbStores, ShardService> services) {
         for (ServerSettings each : settings) {
             RocksDbStores own = new RocksDbStores(each.stateDirectory(), 16 << 20);
-            stores.add(own);
+            storeClosers.add(own::close);
             servers.add(ShardServer.builder(each, services.apply(own))
                     .host(config -> config.applicationVersion(VERSION))
                     .start());
         }
+        awaitReady();
+    }
+
+    /** Starts plain groups, which share one database on each server. */
+    void startShared(Supplier<RocksDbStateMachine> machines, int groups) {
+        for (ServerSettings each : settings) {
+            SharedRocksDb own = SharedRocksDb.open(each.stateDirectory(), 16 << 20);
+            storeClosers.add(own::close);
+            servers.add(ClusterServer.builder(each, own.factory((group, replica) -> machines.get()))
+                    .groups(groups)
+                    .start());
+        }
+        awaitReady();
+    }
+
+    private void awaitReady() {
         servers.forEach(server -> server.ready(TIMEOUT).join());
         // The data of 0.7 has no cluster id, so the servers must agree on one.
         await().atMost(TIMEOUT)
@@ -105,6 +124,6 @@ final class ReleasedService implements AutoCloseable {
     public void close() {
         client.close();
         servers.parallelStream().forEach(ClusterServer::close);
-        stores.forEach(RocksDbStores::close);
+        storeClosers.forEach(Runnable::run);
     }
 }
