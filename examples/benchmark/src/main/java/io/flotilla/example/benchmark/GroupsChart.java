@@ -76,7 +76,7 @@ final class GroupsChart {
                 points.add(x + "," + y);
                 body.append("<circle cx='%s' cy='%s' r='3' fill='%s'/>".formatted(x, y, series.colour()))
                         .append(text(
-                                column == 0 ? x - 18 : x + 14,
+                                column == 0 ? x - 26 : x + 14,
                                 labelY(ops.getAsDouble(), columns.get(column), highest),
                                 series.colour(),
                                 Metric.OPS.format(ops.getAsDouble())));

@@ -63,7 +63,7 @@ class ReleasedRepliesAndSharedStoreTest {
 
     ReleasedRepliesAndSharedStoreTest(@TempDir Path directory) throws IOException {
         this.directory = directory;
-        ReleasedArchive.unpack("servers-SAMPLE", directory);
+        ReleasedArchive.unpack("servers-ab0f1ad0", directory);
     }
 
     @Test
@@ -121,7 +121,7 @@ class ReleasedRepliesAndSharedStoreTest {
     private static void assertJournals(ReleasedService service, String expected) {
         service.startShared(Journal::new, GROUPS);
         for (int group = 1; group <= GROUPS; group++) {
-            assertThat(service.client.read(group, new byte[0], TIMEOUT).join())
+            assertThat(service.client.query(group, new byte[0], TIMEOUT).join())
                     .asString(UTF_8)
                     .isEqualTo(expected);
         }
