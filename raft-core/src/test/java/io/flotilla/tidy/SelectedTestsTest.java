@@ -33,6 +33,7 @@ class SelectedTestsTest {
     @BeforeEach
     void makeARelease() throws Exception {
         run("git", "init", "-q");
+        Files.createDirectories(repository.resolve("examples/kv")); // git warns if the parent of all paths is missing
         write(SCRIPT, Files.readString(ROOT.resolve(SCRIPT)));
         commit();
         nameTheRelease(run("git", "rev-parse", "HEAD").get(0));
