@@ -9,6 +9,7 @@ import io.flotilla.example.kv.api.HostPort;
 import io.flotilla.placement.PlacementConfig;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
@@ -39,10 +40,14 @@ public record ClusterSettings(
     static ClusterSettings read(Settings settings, List<String> problems) {
         List<HostPort> seeds = new ArrayList<>();
         String join = settings.get("join");
+        Set<String> invalid = new HashSet<>();
         for (String seed : join == null ? new String[0] : join.split(",", -1)) {
             try {
-                seeds.add(HostPort.parse(seed.strip()));
+                if (!invalid.contains(seed)) {
+                    seeds.add(HostPort.parse(seed.strip()));
+                }
             } catch (IllegalArgumentException e) {
+                invalid.add(seed);
                 problems.add("join: " + e.getMessage());
             }
         }
