@@ -50,9 +50,9 @@ final class GroupsChart {
             body.append(text(x(column++, byGroups.size()), BOTTOM + 20, "black", Metric.OPS.format(groups)));
         }
         List<RowResults> columns = List.copyOf(byGroups.values());
-        for (int i = 0; i < BusySeries.values().length; i++) {
-            BusySeries series = BusySeries.values()[i];
-            body.append(text(600, 22 + 18 * i, series.colour(), series.title()));
+        int legendLine = 0;
+        for (BusySeries series : BusySeries.values()) {
+            body.append(text(600, 22 + 18 * legendLine++, series.colour(), series.title()));
             appendLine(body, series, columns, highest);
         }
         return """

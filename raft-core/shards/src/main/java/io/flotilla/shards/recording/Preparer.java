@@ -42,8 +42,6 @@ public final class Preparer {
     public static final int MAX_TIMERS = 256;
 
     private static final byte[] NOTHING = {};
-    /** Leaves a command as it was proposed. */
-    private static final Runnable UNCHANGED = () -> {};
 
     private final long group;
     private final LeaderMachine application;
@@ -137,7 +135,7 @@ public final class Preparer {
             Runnable work = switch (opcode) {
                 case USER, EXTENDED -> () -> command(Envelope.readHeader(opcode, in), in.rest());
                 case DELIVER -> () -> delivery(Delivery.read(in));
-                case SETTLE -> state.isHeld() ? UNCHANGED : () -> settlements(Settlement.readAll(in));
+                case SETTLE -> state.isHeld() ? this::leaveAsProposed : () -> settlements(Settlement.readAll(in));
                 case FORGET_RELEASES -> () -> forgottenFence = in.number();
                 case FIRE -> () -> timers((int) Math.min(MAX_TIMERS, in.number(1, Integer.MAX_VALUE)));
                 // These commands run no application code.
@@ -161,7 +159,7 @@ public final class Preparer {
                         RECORD_CALLS,
                         HANDLED,
                         SKIP,
-                        RENEW -> UNCHANGED;
+                        RENEW -> this::leaveAsProposed;
                 // A caller may not propose these to a group with keys.
                 case LIST,
                         STATE,
@@ -179,10 +177,12 @@ public final class Preparer {
                         ACCEPT_LOSS,
                         REPLACE,
                         RECONCILE,
-                        SURVIVORS -> UNCHANGED;
+                        SURVIVORS -> this::leaveAsProposed;
             };
             work.run();
         }
+
+        private void leaveAsProposed() {}
 
         private void command(Envelope.Header header, byte[] payload) {
             long hash = RowKeys.hash(header.key());
