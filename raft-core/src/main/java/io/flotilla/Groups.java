@@ -139,7 +139,7 @@ public interface Groups {
 
     /**
      * Like {@link #startAll}, but returns at once and starts the replicas on the host's threads for restores. A state
-     * machine that opens or restores slowly, or hangs, delays only its own group.
+     * machine that opens or restores slowly, or hangs, delays only its own group. Failures are also logged.
      *
      * @param factories returns the factory of a group, or null to leave it stopped. It and the factories are called
      *     concurrently

@@ -65,9 +65,13 @@ import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Implements {@link Groups}. */
 public final class HostGroups implements Groups {
+    private static final Logger LOG = LoggerFactory.getLogger(HostGroups.class);
+
     private final Engine engine;
     private final RequestIntake requests;
     private final ReplicaCatalog catalog;
@@ -227,7 +231,7 @@ public final class HostGroups implements Groups {
             List<CompletableFuture<?>> ended = new ArrayList<>();
             startsOf(group -> true, factories)
                     .forEach((groupId, start) -> ended.add(queue.add(start).exceptionally(failure -> {
-                        failures.put(groupId, Futures.toFlotillaException(failure));
+                        failures.put(groupId, logStartFailure(groupId, Futures.toFlotillaException(failure)));
                         return null;
                     })));
             queue.submit();
@@ -235,6 +239,14 @@ public final class HostGroups implements Groups {
                     CompletableFuture.allOf(ended.toArray(CompletableFuture<?>[]::new)),
                     nothing -> new TreeMap<>(failures));
         });
+    }
+
+    /** Callers of {@link #startAllAsync} often ignore its result. */
+    private FlotillaException logStartFailure(long groupId, FlotillaException failure) {
+        if (!(failure instanceof FlotillaException.Stopped)) {
+            engine.groupLog().error(LOG, groupId, "group " + groupId + " has not started: " + failure.getMessage());
+        }
+        return failure;
     }
 
     /** By group: what starts its recorded replica, and continues its unfinished rebuild. */

@@ -14,7 +14,15 @@ public final class LogLines implements AutoCloseable {
 
     /** @param part a class name relative to the package engine */
     public LogLines(String part) {
-        logger = (Logger) LoggerFactory.getLogger("io.flotilla.engine." + part);
+        this(LoggerFactory.getLogger("io.flotilla.engine." + part));
+    }
+
+    public LogLines(Class<?> source) {
+        this(LoggerFactory.getLogger(source));
+    }
+
+    private LogLines(org.slf4j.Logger source) {
+        logger = (Logger) source;
         lines.start();
         logger.addAppender(lines);
     }

@@ -14,8 +14,6 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The parts that the classes of one server share.
@@ -30,7 +28,6 @@ record ServerParts(
         ServerIdentity identity,
         ServerResolver resolver,
         Layers extensions) {
-    private static final Logger LOG = LoggerFactory.getLogger(ServerParts.class);
     /** Matches a leader's health line that lists only unresponsive followers. A dead server causes one per group. */
     private static final Pattern SILENT_FOLLOWERS = Pattern.compile("\\[[0-9:]+] (?:replica [0-9]+(?: on host [^ ]+)?"
             + " (?:has not responded for [0-9]+ ms|PROBE match [0-9]+ next [0-9]+[^;(]*)(?:; )?)+"
@@ -90,10 +87,7 @@ record ServerParts(
 
     /** Starts the recorded replicas that may run, in the background. */
     void startReplicas() {
-        var unused = host.groups()
-                .startAllAsync(resolver::factory)
-                .thenAccept(failures -> failures.forEach((group, cause) ->
-                        LOG.error("group {} cannot start: {}", resolver.groupName(group), cause.getMessage())));
+        var unused = host.groups().startAllAsync(resolver::factory);
     }
 
     /** Creates the daemon threads of one job. */

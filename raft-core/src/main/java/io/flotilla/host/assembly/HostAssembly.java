@@ -43,6 +43,7 @@ import io.flotilla.host.recovery.RecoveryContext;
 import io.flotilla.host.recovery.ReplicaRecovery;
 import io.flotilla.host.replicas.Copies;
 import io.flotilla.host.replicas.CurrentMembers;
+import io.flotilla.host.replicas.DirectoryOwner;
 import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.host.replicas.MachineOpener;
 import io.flotilla.host.replicas.ReplicaCatalog;
@@ -120,6 +121,9 @@ public final class HostAssembly {
         Transport created = null;
         Engine running = null;
         try {
+            if (store.records().isEmpty()) {
+                DirectoryOwner.requireUnownedSharedStore(config);
+            }
             created = config.transport().create(config.deployment(), config.hostId(), config.listenAddress(), clock);
             this.transport = created;
             running = new Engine(config, store, created, clock, random, events);

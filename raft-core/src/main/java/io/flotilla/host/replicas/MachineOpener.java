@@ -333,7 +333,8 @@ public final class MachineOpener {
         }
         if (log != null && appliedIndex < log.firstIndex() - 1) {
             return "state machine has applied index " + appliedIndex + ", but its log begins at " + log.firstIndex()
-                    + ": synced state machine data is missing" + REMEDY;
+                    + ": synced state machine data is missing, so check the state's path and mount."
+                    + " If both are right, the data is lost" + REMEDY;
         }
         return null;
     }

@@ -16,6 +16,9 @@ final class Failures {
     private static final Pattern LOST_FILE =
             Pattern.compile("\\.(sst|blob): No such file|While (pread|reading).*: Input/output error");
 
+    /** The lock of another process, or of this one. */
+    private static final Pattern LOCKED = Pattern.compile("While lock file|lock hold by current process");
+
     private Failures() {}
 
     static UncheckedIOException of(Path directory, RocksDBException cause) {
@@ -24,6 +27,9 @@ final class Failures {
             return damage(directory, message, cause);
         }
         String text = "RocksDB failed in " + directory + ": " + message;
+        if (LOCKED.matcher(message).find()) {
+            text += "; the database is open already. Stop its other user, or give this host its own directory";
+        }
         // A new instance is safe even after a failed fsync: its recovery copies the valid WAL into a synced table.
         boolean full = cause.getStatus() != null && cause.getStatus().getSubCode() == Status.SubCode.NoSpace;
         return new UncheckedIOException(new IOException(text, full ? new StorageFullException(text, cause) : cause));

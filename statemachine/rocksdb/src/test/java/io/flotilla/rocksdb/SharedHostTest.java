@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.FlotillaException;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.fleet.LogLines;
+import io.flotilla.host.HostGroups;
 import io.flotilla.statemachine.directory.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -116,6 +118,47 @@ class SharedHostTest {
         assertThat(hosts.start("h1")).isEmpty();
         assertThat(hosts.start("h2")).isEmpty();
         assertThat(hosts.read("h2", 1)).isEqualTo("group=1");
+    }
+
+    @Test
+    void hostWithoutItsLogOpensOnlyOnceItsStoreIsMovedAway() throws IOException {
+        foundWithRow(1, 3);
+        hosts.kill("h3");
+        hosts.stage.wipe("h3");
+        hosts.stage.configure((id, config) -> config.stateDirectory(root.resolve(id)));
+
+        for (int attempt = 0; attempt < 2; attempt++) {
+            assertThatThrownBy(() -> hosts.start("h3"))
+                    .isInstanceOf(FlotillaException.BadDirectory.class)
+                    .hasMessageContainingAll("has no log", root.resolve("h3").toString(), "check both paths");
+        }
+
+        Files.move(root.resolve("h3").resolve("all-groups"), root.resolve("away"));
+        assertThat(hosts.start("h3")).isEmpty();
+    }
+
+    @Test
+    void failedStartsInTheBackgroundAreLoggedWithTheFirstRemedy() throws IOException {
+        foundWithRow(1, 3);
+        hosts.kill("h3");
+        Files.move(root.resolve("h3"), root.resolve("unmounted"));
+
+        try (LogLines log = new LogLines(HostGroups.class)) {
+            hosts.await(hosts.stage.start("h3").groups().startAllAsync(group -> hosts.factory("h3")));
+
+            assertThat(log.troubles())
+                    .singleElement()
+                    .asString()
+                    .contains("group 1 has not started", "check the state's path and mount");
+        }
+    }
+
+    @Test
+    void storeThatIsOpenAlreadyIsRefusedWithTheRemedy() {
+        hosts.store("h1");
+
+        assertThatThrownBy(() -> SharedRocksDb.open(root.resolve("h1"), Replicas.MEMORY_BYTES))
+                .hasMessageContaining("is open already");
     }
 
     private void swap(String one, String other) throws IOException {

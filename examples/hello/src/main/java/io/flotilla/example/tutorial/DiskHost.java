@@ -14,7 +14,7 @@ record DiskHost(NodeHost host, SharedRocksDb store) implements AutoCloseable {
         var config = Hosts.config("disk", id).stateDirectory(state);
         NodeHost host =
                 NodeHost.open(config.resolver(group -> factory).placement(true).build());
-        var unused = host.groups().startAllAsync(group -> factory); // health reports a start that fails
+        var unused = host.groups().startAllAsync(group -> factory); // health and the log report failures
         host.placement().bootstrap(List.of("a", "b", "c"));
         return new DiskHost(host, store);
     }

@@ -35,7 +35,7 @@ final class Hosts {
     static NodeHost startWithPlacement(String id) {
         var config = config("many", id).resolver(group -> Counter.FACTORY).placement(true);
         NodeHost host = NodeHost.open(config.build());
-        var unused = host.groups().startAllAsync(group -> Counter.FACTORY); // health reports a start that fails
+        var unused = host.groups().startAllAsync(group -> Counter.FACTORY); // health and the log report failures
         host.placement().bootstrap(List.of("a", "b", "c"));
         return host;
     }
