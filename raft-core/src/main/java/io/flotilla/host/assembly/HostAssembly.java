@@ -117,13 +117,10 @@ public final class HostAssembly {
         RandomSource random = Objects.requireNonNullElseGet(config.random(), SplitMixRandom::seededBySystem);
         ReplicaResolver resolver = config.placement() ? MetadataMachine.resolver(config.resolver()) : config.resolver();
         HostEvents events = new HostEvents(config.resolver() != null, replicas);
-        this.store = config.logDb().open(config.directory().resolve("log"));
+        this.store = openStore(config);
         Transport created = null;
         Engine running = null;
         try {
-            if (store.records().isEmpty()) {
-                DirectoryOwner.requireUnownedSharedStore(config);
-            }
             created = config.transport().create(config.deployment(), config.hostId(), config.listenAddress(), clock);
             this.transport = created;
             running = new Engine(config, store, created, clock, random, events);
@@ -199,6 +196,19 @@ public final class HostAssembly {
             throw new FlotillaException.InvalidRequest(String.valueOf(e.getMessage()), e);
         } catch (RuntimeException | Error e) {
             release(directory);
+            throw e;
+        }
+    }
+
+    private static LogDb openStore(NodeHostConfig config) throws LogDbException {
+        LogDb opened = config.logDb().open(config.directory().resolve("log"));
+        try {
+            if (opened.records().isEmpty()) {
+                DirectoryOwner.requireUnownedSharedStore(config);
+            }
+            return opened;
+        } catch (RuntimeException | Error e) {
+            opened.close();
             throw e;
         }
     }
