@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A slot expires, so that calls which wait for a host that is down do not block the others. As in a step worker's
  * admission, the expiry follows the time that calls take. Otherwise a slow host would get more work. A call that
- * copies a state keeps its slot for {@link #STATE_SLOT}, because it waits in the queue of the snapshot transfers.
+ * copies a state renews its slot for up to {@link #STATE_SLOT}, because it waits in the queue of the snapshot
+ * transfers.
  */
 public final class CallPacer {
     /** The least time for which a call keeps its slot, if it needs only some round trips. */
@@ -54,8 +55,10 @@ public final class CallPacer {
 
         long number;
         long startedNs;
+        /** When the call last took or renewed its slot. */
+        long slotFromNs;
+
         BooleanSupplier copiesState = () -> false;
-        volatile boolean hasStateSlot;
 
         Call(long groupId, long deadlineNs, Function<Duration, CompletableFuture<T>> work, Supplier<String> obstacles) {
             this.groupId = groupId;
@@ -64,9 +67,8 @@ public final class CallPacer {
             this.obstacles = obstacles;
         }
 
-        CompletableFuture<T> begin(Duration left) {
-            hasStateSlot = copiesState.getAsBoolean();
-            return work.apply(left);
+        boolean renewsSlot(long nowNs) {
+            return nowNs - startedNs < STATE_SLOT.toNanos() && copiesState.getAsBoolean();
         }
     }
 
@@ -76,7 +78,7 @@ public final class CallPacer {
     private final Alarm alarm;
 
     // The remaining fields are guarded by this.
-    /** The calls that have a slot, oldest first. */
+    /** The calls that have a slot, in the order of their expiry. */
     private final Set<Call<?>> running = new LinkedHashSet<>();
 
     private final Set<Call<?>> waiting = new LinkedHashSet<>();
@@ -118,7 +120,7 @@ public final class CallPacer {
         return run(groupId, timeout, work, obstacles, () -> false);
     }
 
-    /** @param copiesState is asked when the call starts */
+    /** @param copiesState is asked each time that the slot expires, under this pacer's lock, so it must not block */
     public <T extends @Nullable Object> CompletableFuture<T> runCopying(
             long groupId,
             Duration timeout,
@@ -142,7 +144,7 @@ public final class CallPacer {
         if (tryTakeSlotAtOnce(call)) {
             CompletableFuture<T> result = null;
             try {
-                result = call.begin(timeout);
+                result = work.apply(timeout);
                 return result;
             } finally {
                 freeSlotWhenDone(call, result);
@@ -194,32 +196,26 @@ public final class CallPacer {
             if (nextSlotNs(nowNs) - nowNs > 0) {
                 return false;
             }
-            running.remove(firstToExpire());
-            typicalNs -= typicalNs / DECAY_DIVISOR;
+            Call<?> expired = running.iterator().next();
+            running.remove(expired);
+            if (expired.renewsSlot(nowNs)) {
+                expired.slotFromNs = nowNs;
+                running.add(expired);
+            } else {
+                typicalNs -= typicalNs / DECAY_DIVISOR;
+            }
         }
         call.startedNs = nowNs;
+        call.slotFromNs = nowNs;
         unfinished++;
         return running.add(call);
     }
 
-    /** When a slot is free, unless a call ends earlier. */
+    /** When a slot is free or is renewed, unless a call ends earlier. */
     private long nextSlotNs(long nowNs) {
-        return running.size() < requests.maxPacedCalls() ? nowNs : expiryOf(firstToExpire());
-    }
-
-    private Call<?> firstToExpire() {
-        Call<?> oldest = running.iterator().next();
-        for (Call<?> call : running) {
-            if (!call.hasStateSlot) {
-                return expiryOf(call) - expiryOf(oldest) < 0 ? call : oldest;
-            }
-        }
-        return oldest;
-    }
-
-    private long expiryOf(Call<?> call) {
-        return call.startedNs
-                + (call.hasStateSlot ? STATE_SLOT.toNanos() : Math.max(minSlotNs, EXPIRY_FACTOR * typicalNs));
+        return running.size() < requests.maxPacedCalls()
+                ? nowNs
+                : running.iterator().next().slotFromNs + Math.max(minSlotNs, EXPIRY_FACTOR * typicalNs);
     }
 
     private synchronized void enqueue(Call<?> call) {
@@ -290,7 +286,7 @@ public final class CallPacer {
         try {
             // A call that is done was cancelled.
             result = leftNs > 0 && !call.isDone()
-                    ? call.begin(Duration.ofNanos(leftNs))
+                    ? call.work.apply(Duration.ofNanos(leftNs))
                     : CompletableFuture.failedFuture(timeoutError(call));
         } catch (RuntimeException e) {
             result = CompletableFuture.failedFuture(e);

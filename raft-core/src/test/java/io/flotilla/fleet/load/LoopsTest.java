@@ -80,14 +80,16 @@ class LoopsTest {
     @Test
     void changesForAConnectedHostKeepTheirSlots() {
         fleet.stage.start("h4");
-        var unused = groups.addMember(1, "h4", "", LONG);
-        fleet.stage.runFor(3_000);
         addToAll(LONG);
         fleet.stage.runFor(20_000);
 
-        assertThat(groupsWithLearner()).isBetween((long) SLOTS, 2L * SLOTS);
+        assertThat(groupsWithLearner()).isEqualTo(SLOTS);
         fleet.stage.runFor(15_000);
-        assertThat(groupsWithLearner()).isGreaterThanOrEqualTo(2L * SLOTS - 1);
+        assertThat(groupsWithLearner()).isEqualTo(2L * SLOTS);
+
+        fleet.stage.crash("h4");
+        fleet.stage.runFor(5_000);
+        assertThat(groupsWithLearner()).isEqualTo(GROUPS);
     }
 
     @Test
