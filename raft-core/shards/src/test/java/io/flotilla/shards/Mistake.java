@@ -21,6 +21,7 @@ import io.flotilla.shards.partition.HiddenKeys;
 import io.flotilla.shards.partition.HiddenRows;
 import io.flotilla.shards.partition.HiddenTotals;
 import io.flotilla.shards.partition.PartitionView;
+import io.flotilla.shards.partition.StoredMessage;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
 import java.lang.reflect.Proxy;
@@ -47,7 +48,7 @@ enum Mistake {
     /** A group rejects some commands after it has applied them. */
     REJECTS_APPLIED("nothing that was refused is applied", 1),
     /** A backup counts although the shards have changed. */
-    BACKUP_IS_NOT_CHECKED("a backup", 6),
+    BACKUP_IS_NOT_CHECKED("a backup", 1),
     /** A source still owns what it has given. */
     GIVE_KEEPS_OWNERSHIP("one owner", 1),
     /** A repaired group keeps the hashes that another has won. */
@@ -89,8 +90,8 @@ enum Mistake {
     /** A message does not move with its sender. */
     TAKE_DROPS_MESSAGES(Bank.IN_ORDER, 4),
 
-    /** A message gets a new id when it moves, so its release misses the receipt. */
-    TAKE_RENAMES_MESSAGES(Bank.NO_IDS_LEFT, 2),
+    /** The release record of a message gets a new id when it moves, so it misses the receipt. */
+    TAKE_RENAMES_MESSAGES(Bank.NO_IDS_LEFT, 1),
 
     /** A receiver forgets an id before the sender has released it. */
     RECEIVER_FORGETS_IDS(Bank.ONCE, 4),
@@ -105,10 +106,10 @@ enum Mistake {
     KEYS_TAKE_NO_TURNS(NeighboursEpisode.BOUNDED, 4),
 
     /** A target sends the messages that it takes in reverse. */
-    TAKE_REVERSES_MESSAGES(Bank.IN_ORDER, 6),
+    TAKE_REVERSES_MESSAGES(Bank.IN_ORDER, 1),
 
     /** A receiver stores the id of a refused message without the refusal. */
-    RECEIPT_FORGETS_REFUSAL(Bank.TOTAL, 8),
+    RECEIPT_FORGETS_REFUSAL(Bank.TOTAL, 5),
 
     /** A held group delivers and settles. */
     HOLD_IS_IGNORED(Bank.CUT, 2),
@@ -300,7 +301,9 @@ enum Mistake {
                 hidden.take(row.key(), new byte[Long.BYTES]);
             } else if (this == TAKE_SKIPS_TERM_ENTRIES && kind == HiddenKeys.TERM) {
                 store.delete(HiddenKeys.entry(row.key(), row.value()));
-            } else if (this == TAKE_RENAMES_MESSAGES && kind == HiddenKeys.MESSAGE) {
+            } else if (this == TAKE_RENAMES_MESSAGES
+                    && kind == HiddenKeys.MESSAGE
+                    && StoredMessage.isReleased(row.value())) {
                 row.value()[1 + Integer.BYTES]++; // the id follows a flag and a hash
                 store.put(row.key(), row.value());
             } else if ((this == TAKE_REVERSES_EVENTS && kind == HiddenKeys.EVENT)

@@ -100,7 +100,10 @@ final class WrongOverlay implements ObservedMachine.AroundPreparing {
         }
     }
 
-    /** The state and the totals stay right, because the leader's relays and status share what it decodes of those. */
+    /**
+     * The state and the totals stay right, because the leader's relays and status share what it decodes of those. So do
+     * the timers and their index: the leader reads those from its applied state, and replay trusts their order.
+     */
     private final class Rows implements ReadView {
         private final ReadView right;
 
@@ -128,7 +131,8 @@ final class WrongOverlay implements ObservedMachine.AroundPreparing {
 
         @Override
         public void scan(byte[] from, byte @Nullable [] to, Visitor visitor) {
-            right.scan(from, to, (key, value) -> deceives() || visitor.visit(key, value));
+            boolean isOfOneKey = RowKeys.hasHash(from);
+            right.scan(from, to, (key, value) -> (isOfOneKey && deceives()) || visitor.visit(key, value));
         }
     }
 }
