@@ -24,6 +24,8 @@ import java.util.function.Supplier;
  * @since 0.10
  */
 public final class Entities implements Supplier<PartitionMachine> {
+    private static final String LIST = ": list";
+
     private final SortedMap<String, EntityMachine.Served> kinds = new TreeMap<>();
     private final EntityMachine machine = new EntityMachine(kinds);
 
@@ -67,8 +69,25 @@ public final class Entities implements Supplier<PartitionMachine> {
      * EntitySchema} compares the lines of two builds.
      */
     public List<String> schema() {
+        return describe().stream().filter(line -> !line.endsWith(LIST)).toList();
+    }
+
+    /**
+     * Returns the sorted names of the lists in the {@link #schema}, whose lines are the same for a list and a set.
+     *
+     * @since 0.11
+     */
+    public List<String> schemaLists() {
+        return describe().stream()
+                .filter(line -> line.endsWith(LIST))
+                .map(line -> line.substring(0, line.length() - LIST.length()))
+                .sorted()
+                .toList();
+    }
+
+    private Set<String> describe() {
         Set<String> lines = new TreeSet<>();
         kinds.values().forEach(each -> each.kind().describe(lines));
-        return List.copyOf(lines);
+        return lines;
     }
 }

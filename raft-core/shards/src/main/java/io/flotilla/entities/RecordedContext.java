@@ -7,6 +7,7 @@ import io.flotilla.shards.partition.OutsideLimits;
 import io.flotilla.shards.recording.Recorder;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -23,6 +24,11 @@ final class RecordedContext<S extends Record> extends StoredView<S> implements C
     private @Nullable JsonCodecException partlyRead;
 
     private Set<Class<?>> partlyReadTypes = Set.of();
+
+    /** The first row that this call has read, apart from the state. */
+    private byte @Nullable [] firstRead;
+
+    private boolean hasReadSeveral;
 
     /** @param isServed whether the service has a kind */
     RecordedContext(KindModel kind, Entity<S> entity, String id, Recorder partition, Predicate<KindModel> isServed) {
@@ -57,13 +63,24 @@ final class RecordedContext<S extends Record> extends StoredView<S> implements C
     public <T extends Record> void put(Rows<T> rows, String key, T value) {
         Objects.requireNonNull(value, "the value of a row; call remove() to remove it");
         byte[] row = declared(rows).storedKey(key);
-        requireWholeReads();
+        // A call that has read only this row updates it. Any other call may give its key to something else.
+        boolean isUpdate = !hasReadSeveral && Arrays.equals(firstRead, row);
+        if (!isUpdate) {
+            requireWholeReads();
+        }
         byte[] replaced = partition.get(row);
-        partition.put(row, ofStored(() -> rows.json.encodeInPlaceOf(value, replaced)));
+        partition.put(
+                row,
+                ofStored(() ->
+                        isUpdate ? rows.json.encode(value, replaced) : rows.json.encodeInPlaceOf(value, replaced)));
     }
 
     @Override
-    <T extends Record> T decodeRow(Rows<T> rows, byte[] json) {
+    <T extends Record> T decodeRow(Rows<T> rows, byte[] row, byte[] json) {
+        if (firstRead == null) {
+            firstRead = row;
+        }
+        hasReadSeveral |= !Arrays.equals(firstRead, row);
         return rows.json.decode(json, refusal -> {
             partlyRead = refusal;
             partlyReadTypes = Stream.concat(partlyReadTypes.stream(), Stream.of(rows.type))

@@ -61,8 +61,8 @@ class StoredView<S extends Record> implements View<S> {
 
     @Override
     public final <T extends Record> Optional<T> get(Rows<T> collection, String key) {
-        return Optional.ofNullable(rows.get(declared(collection).storedKey(key)))
-                .map(json -> ofStored(() -> decodeRow(collection, json)));
+        byte[] row = declared(collection).storedKey(key);
+        return Optional.ofNullable(rows.get(row)).map(json -> ofStored(() -> decodeRow(collection, row, json)));
     }
 
     @Override
@@ -87,11 +87,11 @@ class StoredView<S extends Record> implements View<S> {
         return found.stream()
                 .map(row -> new Rows.Row<>(
                         new String(row.key(), prefix.length, row.key().length - prefix.length, UTF_8),
-                        ofStored(() -> decodeRow(collection, row.value()))))
+                        ofStored(() -> decodeRow(collection, row.key(), row.value()))))
                 .toList();
     }
 
-    <T extends Record> T decodeRow(Rows<T> collection, byte[] json) {
+    <T extends Record> T decodeRow(Rows<T> collection, byte[] row, byte[] json) {
         return collection.json.decode(json);
     }
 

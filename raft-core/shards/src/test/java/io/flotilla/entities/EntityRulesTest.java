@@ -150,6 +150,9 @@ class EntityRulesTest {
 
     record Reseat(String from, String to) implements Command<Void> {}
 
+    /** Reads both seats, and stores the name of the first one in the second. */
+    record Rename(String from, String to) implements Command<Void> {}
+
     @Kind("flight")
     static final class Older extends Entity<Count> {
         record Seat(String name) {}
@@ -163,6 +166,12 @@ class EntityRulesTest {
         void on(Reseat move, Context<Count> flight) {
             flight.put(SEATS, move.to, flight.get(SEATS, move.from).orElseThrow());
             flight.remove(SEATS, move.from);
+        }
+
+        void on(Rename rename, Context<Count> flight) {
+            flight.get(SEATS, rename.to).orElseThrow();
+            String name = flight.get(SEATS, rename.from).orElseThrow().name;
+            flight.put(SEATS, rename.to, new Seat(name + " Byron"));
         }
 
         String on(Get get, View<Count> flight) {
@@ -182,10 +191,29 @@ class EntityRulesTest {
         void on(Book book, Context<Count> flight) {
             flight.put(SEATS, book.seat, new Seat("Ada", book.passport));
         }
+
+        String on(Get get, View<Count> flight) {
+            return flight.get(SEATS, "1A").orElseThrow().toString();
+        }
     }
 
     @Test
-    void olderBuildChangesNoRowThatUsesALaterField() {
+    void olderBuildUpdatesOnlyTheOneRowThatItHasRead() {
+        Builds service = new Builds(new Newer());
+        service.client(Newer.class).call("f", new Book("1A", "P1")).join();
+        service.client(Newer.class).call("f", new Book("2A", null)).join();
+        service.deploy(new Older());
+
+        assertFails(service.client(Older.class).call("f", new Rename("2A", "1A")), Unsupported.class);
+        service.client(Older.class).call("f", new Rename("1A", "1A")).join();
+
+        service.deploy(new Newer());
+        assertThat(service.client(Newer.class).query("f", new Get()))
+                .isCompletedWithValue("Seat[name=Ada Byron, passport=P1]");
+    }
+
+    @Test
+    void olderBuildMovesAndReplacesNoRowThatUsesALaterField() {
         Builds service = new Builds(new Newer());
         service.client(Newer.class).call("f", new Book("1A", "P1")).join();
         service.client(Newer.class).call("f", new Book("2A", null)).join();
@@ -250,8 +278,9 @@ class EntityRulesTest {
 
     @Test
     void schemaHasDeclaredEventsAndTellsAListFromASet() {
-        assertThat(Entities.of(new Ticket(), new Show()).schema())
-                .contains("ticket event Shared: record", "show state.rows: list")
-                .doesNotContain("show state.tags: list");
+        Entities entities = Entities.of(new Ticket(), new Show());
+
+        assertThat(entities.schema()).contains("ticket event Shared: record").noneMatch(line -> line.endsWith("list"));
+        assertThat(entities.schemaLists()).contains("show state.rows").doesNotContain("show state.tags");
     }
 }

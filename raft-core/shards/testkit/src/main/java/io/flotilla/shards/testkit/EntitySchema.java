@@ -27,13 +27,15 @@ public final class EntitySchema {
      * additions differ, or the file does not exist, the file is written. To accept an incompatible change, delete its
      * lines.
      *
-     * @throws AssertionError with the lines that no longer hold. The file is then unchanged
+     * <p>A second file, whose name adds {@code .lists}, names the lists, if there are any. None may become a set.
+     *
+     * @throws AssertionError with the lines that no longer hold. The files are then unchanged
      * @throws UncheckedIOException if the file cannot be read or written
      */
     public static void check(Entities entities, Path file) {
         List<String> current = entities.schema();
         try {
-            List<String> committed = Files.exists(file) ? Files.readAllLines(file) : List.of();
+            List<String> committed = read(file);
             List<String> broken = committed.stream()
                     .filter(line -> !line.isBlank() && !current.contains(line) && !isRemoved(line, current))
                     .toList();
@@ -42,12 +44,41 @@ public final class EntitySchema {
                         + String.join("\n  ", broken)
                         + "\nKeep a stored name with @StoredAs, or declare a removed field with @Removed. If no stored"
                         + " value, pending message, timer or client has it, delete its line from that file");
-            } else if (!committed.equals(current)) {
-                Files.writeString(file, String.join("\n", current) + "\n");
+            }
+            checkLists(entities.schemaLists(), file.resolveSibling(file.getFileName() + ".lists"), committed, current);
+            if (!committed.equals(current)) {
+                write(file, current);
             }
         } catch (IOException e) {
             throw new UncheckedIOException("cannot use the schema file " + file, e);
         }
+    }
+
+    private static void checkLists(List<String> lists, Path file, List<String> oldSchema, List<String> newSchema)
+            throws IOException {
+        List<String> committed = read(file);
+        List<String> sets = committed.stream()
+                .filter(name -> !lists.contains(name) && isCollection(name, oldSchema) && isCollection(name, newSchema))
+                .toList();
+        if (!sets.isEmpty()) {
+            throw new AssertionError("this build has a set where " + file + " names a list:\n  "
+                    + String.join("\n  ", sets)
+                    + "\nA set drops the duplicates and the order. Add a new field, or delete the line from that file");
+        } else if (!committed.equals(lists)) {
+            write(file, lists);
+        }
+    }
+
+    private static boolean isCollection(String name, List<String> schema) {
+        return schema.stream().anyMatch(line -> line.startsWith(name + "[]"));
+    }
+
+    private static List<String> read(Path file) throws IOException {
+        return Files.exists(file) ? Files.readAllLines(file) : List.of();
+    }
+
+    private static void write(Path file, List<String> lines) throws IOException {
+        Files.writeString(file, lines.isEmpty() ? "" : String.join("\n", lines) + "\n");
     }
 
     /** Whether the line is about a removed field, or about something within one. */

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -64,6 +65,32 @@ class EntitySchemaTest {
         long on(Relocate relocate, Context<State> customer) {
             return 0;
         }
+    }
+
+    @Kind("basket")
+    static final class WithList extends Entity<WithList.State> {
+        record State(List<String> items) {}
+    }
+
+    @Kind("basket")
+    static final class WithSet extends Entity<WithSet.State> {
+        record State(Set<String> items) {}
+    }
+
+    @Test
+    void setMayBecomeAListButNotTheReverse(@TempDir Path directory) throws IOException {
+        Path file = directory.resolve("entities.schema");
+        Path lists = directory.resolve("entities.schema.lists");
+        EntitySchema.check(Entities.of(new WithSet()), file);
+        assertThat(lists).doesNotExist();
+        EntitySchema.check(Entities.of(new WithList()), file);
+
+        assertThatThrownBy(() -> EntitySchema.check(Entities.of(new WithSet()), file))
+                .isInstanceOf(AssertionError.class)
+                .hasMessageContainingAll(lists.toString(), "basket state.items");
+
+        Files.writeString(lists, "");
+        EntitySchema.check(Entities.of(new WithSet()), file);
     }
 
     @Test
