@@ -169,7 +169,7 @@ class EntityRulesTest {
         }
 
         void on(Rename rename, Context<Count> flight) {
-            flight.get(SEATS, rename.to).orElseThrow();
+            var unused = flight.get(SEATS, rename.to);
             String name = flight.get(SEATS, rename.from).orElseThrow().name;
             flight.put(SEATS, rename.to, new Seat(name + " Byron"));
         }
