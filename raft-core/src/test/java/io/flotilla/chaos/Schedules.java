@@ -12,6 +12,9 @@ public final class Schedules {
     /** For mutation testing: runs this many schedules for each property, without shrinking or statistics. */
     public static final String TRIES_PROPERTY = "protocol.tries";
 
+    /** Runs this many schedules for each property that shrinks, with all checks. */
+    public static final String SEARCH_PROPERTY = "protocol.search";
+
     private Schedules() {}
 
     public static Arbitrary<Schedule> any() {
