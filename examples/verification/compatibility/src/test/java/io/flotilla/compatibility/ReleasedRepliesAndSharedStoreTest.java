@@ -63,7 +63,7 @@ class ReleasedRepliesAndSharedStoreTest {
 
     ReleasedRepliesAndSharedStoreTest(@TempDir Path directory) throws IOException {
         this.directory = directory;
-        ReleasedArchive.unpack("servers-ab0f1ad0", directory);
+        ReleasedArchive.unpack("servers-3c693003", directory);
     }
 
     @Test
