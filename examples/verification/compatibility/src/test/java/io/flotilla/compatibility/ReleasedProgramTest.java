@@ -21,11 +21,22 @@ class ReleasedProgramTest {
     private static final String RELEASE_08 = "eb7e2986";
     private static final String RELEASE_09 = "d6df9380";
     private static final String RELEASE_010 = "d68df7ef";
+    private static final String RELEASE_011 = "24791eb7";
 
     private final Path directory;
 
     ReleasedProgramTest(@TempDir Path directory) {
         this.directory = directory;
+    }
+
+    @Test
+    void apiAndToolAnswerAsInRelease011() throws Exception {
+        assertThat(run(RELEASE_011)).contains("right: calls");
+    }
+
+    @Test
+    void dataOfRelease011IsKept() throws Exception {
+        assertThat(run(RELEASE_011, "check", directory.resolve("fixture"))).contains("right: check");
     }
 
     @Test
