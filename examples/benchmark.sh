@@ -17,6 +17,7 @@
 # benchmark.sh create [--groups=10000]: compares Groups.create with a bulk start of replicas; one JSON line.
 # benchmark.sh operations [--groups=10000]: runs each administrative call as a loop over all groups; one JSON line each.
 #   --rows=100 keeps the states in one database, and measures a join and the space after deletions.
+# benchmark.sh damage [--groups=10000]: flips a bit in each host's shared store, and times the repair; one JSON line.
 # benchmark.sh large [--payload=16777216]: measures large commands, and small writes beside them; one JSON line.
 # benchmark.sh service [process|failover|crowd|churn|status ...]: clients and the tool against server processes; JSON lines.
 # benchmark.sh store server|client ...: one process of the store- rows of compare.sh.
@@ -56,6 +57,7 @@ case "${1:-}" in
   subscribe) shift; main=SubscribeBench ;;
   create) shift; main=CreateBench ;;
   operations) shift; main=OperationsBench ;;
+  damage) shift; main=DamageBench ;;
   service) shift; main=ServiceBench ;;
   store) shift; main=ShardStore ;;
   large) shift; main=LargeBench ;;

@@ -27,7 +27,7 @@ public record ClusterView(SortedMap<String, Host> hosts, List<Group> groups) {
      * @param up whether it answered
      * @param acceptsLeaders false if it is down or draining, or its log store is full or stalled
      * @param downFor for how long the metadata leader has seen it down; zero in views from other hosts
-     * @param acceptsReplicas false if it is down, its log store is full or stalled, its state's disk is low on space,
+     * @param acceptsReplicas false if it is down, a store is full, stalled or failed, its state's disk is low on space,
      *     or some group requires a newer application version
      * @param stoppedGroups the groups whose replica it stores but does not run, in ascending order; at most the first
      *     {@value #MAX_STOPPED_GROUPS}

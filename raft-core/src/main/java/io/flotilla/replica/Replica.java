@@ -660,11 +660,11 @@ public final class Replica extends Scheduled {
 
     private void quarantine(String reason, @Nullable Throwable cause, boolean durable) {
         if (failure == null) {
-            boolean forSpace = handle.machine().isForLackOfSpace(cause);
-            String text = forSpace ? reason + "; the replica restarts by itself once its disk has room" : reason;
+            String awaited = handle.machine().restartCondition(cause);
+            String text = awaited == null ? reason : reason + "; the replica restarts by itself once " + awaited;
             disable(text, cause);
-            handle.publishQuarantine(text, forSpace);
-            services.onFailure(key, text, cause, durable && !forSpace);
+            handle.publishQuarantine(text, awaited != null);
+            services.onFailure(key, text, cause, durable && awaited == null);
         }
     }
 

@@ -20,6 +20,7 @@ import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.rsm.SkippedEntries;
 import io.flotilla.spi.LogSize;
 import io.flotilla.statemachine.CommandFailedException;
+import io.flotilla.statemachine.directory.StateHome;
 import java.util.SortedMap;
 import java.util.concurrent.atomic.AtomicLongFieldUpdater;
 import java.util.function.LongConsumer;
@@ -382,9 +383,10 @@ public final class ReplicaHandle {
         declinesLeadership = true;
     }
 
-    /** Whether another voter should lead, because of damage or because the application has said so. */
+    /** Whether another voter should lead, because of the state or its store, or as the application has said. */
     boolean shouldNotLead() {
-        return declinesLeadership || isDamaged();
+        StateHome home = machine.home();
+        return declinesLeadership || isDamaged() || (home != null && home.storeRefusal() != null);
     }
 
     public ServingState serving() {
@@ -405,7 +407,7 @@ public final class ReplicaHandle {
         stuck = text;
     }
 
-    /** Whether the replica is quarantined only until its state disk has room. */
+    /** Whether the replica is quarantined only until its state disk has room, or its store takes writes. */
     public boolean hasFailedForSpace() {
         return failedForSpace;
     }

@@ -17,6 +17,7 @@ import io.flotilla.statemachine.directory.StateHome;
 import io.flotilla.statemachine.managed.LookupHold;
 import io.flotilla.statemachine.managed.ManagedStateMachine;
 import io.flotilla.statemachine.managed.ManagedStorage;
+import io.flotilla.statemachine.managed.StoreFailedException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -169,7 +170,6 @@ public final class ReplicaMachine {
 
     public void setHome(@Nullable StateHome place) {
         home = place;
-        damage.setHome(place);
     }
 
     public @Nullable StateHome home() {
@@ -202,6 +202,12 @@ public final class ReplicaMachine {
     /** Null unless the library manages the storage. Only its thread-safe methods may be called. */
     public @Nullable ManagedStorage storage() {
         return storage;
+    }
+
+    /** True also for a replica without a state machine, whose restore then decides. */
+    public boolean mayLoadRows() {
+        ManagedStorage managed = storage;
+        return managed == null || managed.rowLoader() != null;
     }
 
     public StateDamage damage() {
@@ -618,7 +624,7 @@ public final class ReplicaMachine {
             syncFailed = false;
             throw e;
         } catch (Exception e) {
-            syncFailed = !isForLackOfSpace(e);
+            syncFailed = restartCondition(e) == null;
             throw e;
         } finally {
             busy = false;
@@ -627,9 +633,15 @@ public final class ReplicaMachine {
         return index;
     }
 
-    /** Whether managed storage has failed only for a full disk, so that a new instance may open its state. */
-    public boolean isForLackOfSpace(@Nullable Throwable failure) {
-        return home != null && Causes.find(failure, StorageFullException.class) != null;
+    /**
+     * What a new instance must wait for, if managed storage has failed and left the state as it was: a full disk, or a
+     * shared store that has failed. Null for any other failure.
+     */
+    public @Nullable String restartCondition(@Nullable Throwable failure) {
+        if (home != null && Causes.find(failure, StorageFullException.class) != null) {
+            return "its disk has room";
+        }
+        return Causes.find(failure, StoreFailedException.class) != null ? "its store takes writes" : null;
     }
 
     /**

@@ -1,51 +1,26 @@
 package io.flotilla.rsm;
 
 import io.flotilla.statemachine.DamagedStateException;
-import io.flotilla.statemachine.directory.StateHome;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Whether a state machine has reported damage that no later snapshot has disproved, or its shared store is damaged.
- * Thread safe.
- */
+/** Whether a state machine has reported damage that no later snapshot has disproved. Thread safe. */
 public final class StateDamage {
     private static final int MAX_REASON_CHARS = 500;
 
     private volatile @Nullable String reason;
     private long reports;
     private volatile Runnable listener = () -> {};
-    private volatile @Nullable StateHome home;
 
     /** The first report; null if the state is not known to be damaged. */
     public @Nullable String reason() {
-        String own = reason;
-        return own != null ? own : storeReason();
-    }
-
-    /** As {@link #reason}, without the damage of a shared store, which keeps and reports its own mark. */
-    public @Nullable String ownReason() {
         return reason;
-    }
-
-    private @Nullable String storeReason() {
-        StateHome place = home;
-        return place == null ? null : place.storeDamage();
-    }
-
-    void setHome(@Nullable StateHome place) {
-        home = place;
-    }
-
-    /** Calls the listener, if the shared store is damaged. */
-    public void announceStoreDamage() {
-        if (storeReason() != null) {
-            listener.run();
-        }
     }
 
     /** Continues with the mark of an earlier run. Call before the replica starts. */
     public void restore(@Nullable String stored) {
-        reason = stored;
+        if (stored != null) {
+            reason = stored;
+        }
     }
 
     /** Sets the callback for a mark that was set or cleared. It must not block. Call before the replica starts. */
@@ -63,7 +38,7 @@ public final class StateDamage {
 
     private synchronized boolean mark(String message) {
         reports++;
-        if (reason() != null) {
+        if (reason != null) {
             return false;
         }
         reason = message.substring(0, Math.min(MAX_REASON_CHARS, message.length()));

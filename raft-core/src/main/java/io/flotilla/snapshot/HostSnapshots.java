@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -67,16 +66,18 @@ public final class HostSnapshots implements SnapshotStorage {
     }
 
     /**
-     * Returns the place for a snapshot from a peer: a new generation if {@code home} is a directory, or else a file.
+     * Returns the place for a snapshot from a peer: a new generation if its home is a directory, or else a file.
      */
-    IncomingSnapshot.Target receive(String name, @Nullable StateHome home, Runnable onSynced) throws IOException {
+    IncomingSnapshot.Target receive(String name, IncomingSnapshot.Receiver receiver, Runnable onSynced)
+            throws IOException {
+        StateHome home = receiver.home();
         if (!(home instanceof ReplicaDirectory directory)) {
             return new ReceivedFile(files, name, home);
         }
         synchronized (this) {
             downloads.put(name, directory);
         }
-        return new ReceivedDirectory(directory, name, onSynced);
+        return new ReceivedDirectory(directory, name, receiver.acceptsRows(), onSynced);
     }
 
     /** The names of the storage's files. */

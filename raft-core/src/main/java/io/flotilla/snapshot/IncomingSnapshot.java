@@ -23,9 +23,10 @@ public final class IncomingSnapshot {
      * The replica that gets the snapshot.
      *
      * @param home null unless the library manages its storage
+     * @param acceptsRows whether a directory may receive the snapshot of a shared store
      * @param voter whether its group already counts on it
      */
-    public record Receiver(@Nullable StateHome home, boolean onDisk, boolean voter) {}
+    public record Receiver(@Nullable StateHome home, boolean onDisk, boolean voter, boolean acceptsRows) {}
 
     private final HostSnapshots storage;
     private final Receiver receiver;
@@ -71,7 +72,7 @@ public final class IncomingSnapshot {
             Target target = file;
             if (target == null) {
                 space = storage.space().claim(name, length, receiver);
-                target = storage.receive(name, receiver.home(), steps::incrementAndGet);
+                target = storage.receive(name, receiver, steps::incrementAndGet);
                 file = target;
             }
             if (space != null) {

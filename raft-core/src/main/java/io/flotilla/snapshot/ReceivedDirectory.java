@@ -1,7 +1,7 @@
 package io.flotilla.snapshot;
 
 import io.flotilla.statemachine.directory.Directories;
-import io.flotilla.statemachine.directory.DirectoryUnpacker;
+import io.flotilla.statemachine.directory.GenerationWriter;
 import io.flotilla.statemachine.directory.ReplicaDirectory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -19,15 +19,15 @@ import java.util.zip.CRC32C;
 public final class ReceivedDirectory implements IncomingSnapshot.Target {
     private final ReplicaDirectory directory;
     private final String name;
-    private final DirectoryUnpacker unpacker;
+    private final GenerationWriter writer;
     private final SnapshotParser parser;
     private boolean created;
 
-    ReceivedDirectory(ReplicaDirectory directory, String name, Runnable onSynced) {
+    ReceivedDirectory(ReplicaDirectory directory, String name, boolean acceptsRows, Runnable onSynced) {
         this.directory = directory;
         this.name = name;
-        this.unpacker = new DirectoryUnpacker(directory.stateOf(name), onSynced);
-        this.parser = new SnapshotParser(unpacker);
+        this.writer = new GenerationWriter(directory, name, acceptsRows, onSynced);
+        this.parser = new SnapshotParser(writer);
     }
 
     @Override
@@ -42,7 +42,7 @@ public final class ReceivedDirectory implements IncomingSnapshot.Target {
     @Override
     public SnapshotHeader finish(long checksum) throws IOException {
         SnapshotHeader header = parser.finish(checksum);
-        unpacker.finish();
+        writer.finish();
         byte[] encoded = header.encode();
         ByteBuffer bytes = ByteBuffer.allocate(encoded.length + Integer.BYTES)
                 .put(encoded)
@@ -61,7 +61,7 @@ public final class ReceivedDirectory implements IncomingSnapshot.Target {
 
     @Override
     public void close() throws IOException {
-        unpacker.close();
+        writer.close();
     }
 
     /** Reads the header of the snapshot from which a generation was unpacked. Blocks. */

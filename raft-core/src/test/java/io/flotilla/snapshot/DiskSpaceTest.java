@@ -10,8 +10,8 @@ import java.nio.file.Files;
 import org.junit.jupiter.api.Test;
 
 class DiskSpaceTest {
-    private static final IncomingSnapshot.Receiver LEARNER = new IncomingSnapshot.Receiver(null, false, false);
-    private static final IncomingSnapshot.Receiver VOTER = new IncomingSnapshot.Receiver(null, false, true);
+    private static final IncomingSnapshot.Receiver LEARNER = new IncomingSnapshot.Receiver(null, false, false, false);
+    private static final IncomingSnapshot.Receiver VOTER = new IncomingSnapshot.Receiver(null, false, true, false);
 
     private final CrashFileSystem disk = new CrashFileSystem(1);
     private final DiskSpace space = new DiskSpace(disk.getPath("/snapshots"), disk.getPath("/state"));
@@ -40,7 +40,7 @@ class DiskSpaceTest {
 
     @Test
     void newOnDiskReplicaNeedsSpaceForTheFileAndTheState() {
-        assertThatThrownBy(() -> space.claim("file", 500, new IncomingSnapshot.Receiver(null, true, false)))
+        assertThatThrownBy(() -> space.claim("file", 500, new IncomingSnapshot.Receiver(null, true, false, false)))
                 .hasMessageContaining("not enough disk space");
     }
 

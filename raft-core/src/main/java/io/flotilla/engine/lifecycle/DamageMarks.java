@@ -24,14 +24,13 @@ public final class DamageMarks {
         if (replica == null || replica.handle() != handle || !replica.isActive()) {
             return;
         }
-        String reason = handle.machine().damage().ownReason();
-        boolean isOfStore = reason == null && handle.isDamaged();
+        String reason = handle.machine().damage().reason();
         if (reason != null) {
             LOG.error("{} has a damaged state: {}", handle.key(), reason);
-        } else if (!isOfStore) {
+        } else {
             LOG.info("{} has verified its state, and no longer counts as damaged", handle.key());
         }
-        if (replica.isOnDisk() && !isOfStore) {
+        if (replica.isOnDisk()) {
             writes.add(recordWrite(handle));
         }
         replica.onDamageChanged();
@@ -51,7 +50,7 @@ public final class DamageMarks {
     /** The write that stores or deletes the mark of a replica. */
     public static RecordWrite recordWrite(ReplicaHandle handle) {
         ReplicaKey key = handle.key();
-        String reason = handle.machine().damage().ownReason();
+        String reason = handle.machine().damage().reason();
         return new RecordWrite(
                 RecordKeys.damageKey(key.groupId()),
                 reason == null

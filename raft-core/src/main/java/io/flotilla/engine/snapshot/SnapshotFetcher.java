@@ -15,6 +15,7 @@ import io.flotilla.model.Message.SnapshotOffer;
 import io.flotilla.replica.Replica;
 import io.flotilla.report.GroupLog;
 import io.flotilla.request.ChunkRequest;
+import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.snapshot.CorruptSnapshotException;
 import io.flotilla.snapshot.IncomingSnapshot;
 import io.flotilla.snapshot.SnapshotHeader;
@@ -149,7 +150,8 @@ public final class SnapshotFetcher {
                         .membership()
                         .voters()
                         .containsKey(replica.key().replicaId());
-        return new IncomingSnapshot.Receiver(replica.handle().machine().home(), replica.isOnDisk(), voter);
+        ReplicaMachine machine = replica.handle().machine();
+        return new IncomingSnapshot.Receiver(machine.home(), replica.isOnDisk(), voter, machine.mayLoadRows());
     }
 
     /** Called when no file I/O is in progress. */

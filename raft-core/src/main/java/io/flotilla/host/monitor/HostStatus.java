@@ -227,7 +227,7 @@ public final class HostStatus {
     }
 
     private static void describeState(ReplicaHandle handle, List<String> lines) {
-        String damage = handle.machine().damage().ownReason();
+        String damage = handle.machine().damage().reason();
         String saveProblem = handle.saveProblem();
         if (damage != null) {
             lines.add(handle.key() + " has a damaged state (" + damage

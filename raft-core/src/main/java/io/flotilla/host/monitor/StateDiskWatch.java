@@ -3,6 +3,7 @@ package io.flotilla.host.monitor;
 import io.flotilla.StateInfo;
 import io.flotilla.codec.HostMessage.StateDisk;
 import io.flotilla.engine.Engine;
+import io.flotilla.engine.worker.Control;
 import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.host.replicas.StateDirectories;
 import io.flotilla.replica.ReplicaHandle;
@@ -46,6 +47,7 @@ public final class StateDiskWatch implements EngineAgent {
     private final UnownedDirectories unowned;
     private volatile List<Disk> disks = List.of();
     private final Set<Path> damagedStores = new TreeSet<>();
+    private final Set<Path> refusingStores = new TreeSet<>();
     private long dueNs;
     private long scanDueNs;
     /** The last report, while it is one of a disk near its reserve. */
@@ -92,7 +94,7 @@ public final class StateDiskWatch implements EngineAgent {
         if (nowNs - dueNs >= 0) {
             measure();
             report(nowNs);
-            announceDamage();
+            announceStores();
             if (nowNs - scanDueNs >= 0) {
                 unowned.scan(nowNs);
                 directories.retryDeletions();
@@ -103,12 +105,16 @@ public final class StateDiskWatch implements EngineAgent {
         return 0;
     }
 
-    /** Makes the replicas of a damaged store tell their groups, and so hand over their leaderships. */
-    private void announceDamage() {
+    /** Logs a store's damage once. While a store refuses replicas, its own ones hand over their leaderships. */
+    private void announceStores() {
         for (SharedStore store : directories.sharedStores()) {
             if (store.damage() != null && damagedStores.add(store.root())) {
                 LOG.error("{}", store.damage());
-                replicas.all().forEach(handle -> handle.machine().damage().announceStoreDamage());
+            }
+            if (store.refusal() != null ? refusingStores.add(store.root()) : refusingStores.remove(store.root())) {
+                replicas.all()
+                        .forEach(handle ->
+                                engine.workers().get(handle.worker()).submit(new Control.LeadershipDeclined(handle)));
             }
         }
     }
@@ -183,7 +189,9 @@ public final class StateDiskWatch implements EngineAgent {
             }
         }
         for (SharedStore store : directories.sharedStores()) {
-            Optional.ofNullable(store.damage()).ifPresent(lines::add);
+            Optional.ofNullable(store.refusal()) // it names the damage too, and its step comes first
+                    .or(() -> Optional.ofNullable(store.damage()))
+                    .ifPresent(lines::add);
             lines.addAll(store.problems());
         }
         unowned.describe(lines);

@@ -73,7 +73,7 @@ final class HostReport {
     final List<Long> stoppedGroups = new ArrayList<>();
     /** By group id: why a leader here cannot take the snapshot that a new member may need. */
     final Map<Long, String> snapshotProblems = new TreeMap<>();
-    /** The log store problem that blocks all replicas of the host; empty if there is none. */
+    /** The problem of a store that blocks all replicas of the host; empty if there is none. */
     String storeProblem = "";
 
     /**
@@ -114,8 +114,7 @@ final class HostReport {
 
     private static void writeProblems(DataOutputStream out, PlacementContext host, Collection<ReplicaHandle> replicas)
             throws IOException {
-        boolean stalled = host.engine().pendingWriteAgeMs() >= HostStatus.SLOW_COMMIT_MS;
-        out.writeUTF(host.engine().isStoreFull() ? "the disk is full" : stalled ? "the log store has stalled" : "");
+        out.writeUTF(storeProblemOf(host));
         List<Long> stopped = host.groups().stoppedGroupIds(ClusterView.Host.MAX_STOPPED_GROUPS);
         out.writeInt(stopped.size());
         for (long groupId : stopped) {
@@ -157,6 +156,17 @@ final class HostReport {
         out.writeBoolean(problems.size() <= MAX_PROBLEMS && !backlog);
         write(out, problems);
         write(out, leaderProblems);
+    }
+
+    private static String storeProblemOf(PlacementContext host) {
+        if (host.engine().isStoreFull()) {
+            return "the disk is full";
+        } else if (host.engine().pendingWriteAgeMs() >= HostStatus.SLOW_COMMIT_MS) {
+            return "the log store has stalled";
+        }
+        return host.lifecycle().directories.sharedStores().stream().anyMatch(store -> store.refusal() != null)
+                ? "the shared store has failed; see the host's health"
+                : "";
     }
 
     private static void writeTrailer(DataOutputStream out, Engine engine, Collection<ReplicaHandle> replicas)
@@ -216,6 +226,11 @@ final class HostReport {
         for (int left = in.readInt(); left > 0; left--) {
             problems.put(in.readLong(), in.readUTF());
         }
+    }
+
+    /** Whether the host's stores and disks can take a new replica. */
+    boolean hasRoom() {
+        return storeProblem.isEmpty() && !lowSpace;
     }
 
     /** Why this host's member of a group makes no progress; empty if no reason is known. */

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -227,9 +228,7 @@ final class Survey {
                         true,
                         report.acceptsLeaders,
                         Duration.ZERO,
-                        report.storeProblem.isEmpty()
-                                && !report.lowSpace
-                                && report.applicationVersion >= requiredVersion,
+                        report.hasRoom() && report.applicationVersion >= requiredVersion,
                         report.stoppedGroups,
                         report.slow || loads.isSlow(host, nowNs),
                         loads.downLinks().peersOf(host, nowNs),
@@ -252,7 +251,10 @@ final class Survey {
             boolean damaged = report != null && own != null && isWorking(own) && report.damagedGroups.contains(groupId);
             boolean gone = deleted.contains(key)
                     || (overdue.contains(key) && !member.lost() && best.state() == ReplicaRole.LEADER)
-                    || (failed.contains(key) && !damaged && hasServingQuorum(groupId, best));
+                    || (failed.contains(key)
+                            && !damaged
+                            && hasServingQuorum(groupId, best)
+                            && hasSuccessor(member, best));
             replicas.add(new ClusterView.Replica(
                     member.hostId(),
                     member.role(),
@@ -271,6 +273,16 @@ final class Survey {
         }
         return new ClusterView.Group(
                 groupId, leader, best.term(), best.membershipIndex(), best.commitIndex(), replicas);
+    }
+
+    /** Whether the member's own host, or one outside the group, can take a new replica in its place. */
+    private boolean hasSuccessor(HostReport.Peer member, HostReport.Row best) {
+        return reports.entrySet().stream()
+                .filter(host -> host.getValue().hasRoom())
+                .map(Map.Entry::getKey)
+                .anyMatch(host -> host.equals(member.hostId())
+                        || best.members().stream()
+                                .noneMatch(peer -> peer.hostId().equals(host)));
     }
 
     private static boolean isWorking(HostReport.Row row) {

@@ -184,6 +184,7 @@ public final class FailedReplicas {
                 || !entry.key().equals(key)
                 || !needsReplacement(key.groupId())
                 || host.lifecycle().directories.isForeign(key)
+                || host.lifecycle().directories.storeRefusal(key) != null
                 || !host.canDeleteState(entry)) {
             return false;
         }

@@ -9,7 +9,6 @@ import io.flotilla.model.MemberRole;
 import io.flotilla.model.Membership;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.request.Futures;
-import io.flotilla.statemachine.directory.StateHome;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -48,9 +47,9 @@ final class RebuildGuard {
      * now.
      */
     CompletableFuture<?> check(ReplicaKey key, long groupUid, Membership membership, boolean failed) {
-        StateHome home = host.lifecycle().directories.find(key);
-        if (home != null && home.storeDamage() != null) {
-            throw new FlotillaException.InvalidRequest(key + " cannot be rebuilt here: " + home.storeDamage());
+        String refusal = host.lifecycle().directories.storeRefusal(key);
+        if (refusal != null) {
+            throw new FlotillaException.InvalidRequest(key + " cannot be rebuilt here: " + refusal);
         }
         boolean noCopy = failed || host.isDamaged(key.groupId());
         if (!verifier.isNeededFor(key)) {

@@ -5,8 +5,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Restarts the replicas that a full state disk has stopped, or has kept from starting, once that disk has room. Owned
- * by the recovery thread.
+ * Restarts the replicas that a full state disk or a failed shared store has stopped, or has kept from starting, once
+ * that disk has room and that store takes writes. Owned by the recovery thread.
  */
 final class SpaceRestarts {
     /** Longer than the period of the disk's measurements, so that the first restart does not rely on an old one. */
@@ -62,6 +62,8 @@ final class SpaceRestarts {
     private boolean hasRoom(long groupId) {
         var entry = host.lifecycle().slots.recorded(groupId);
         var directory = entry == null ? null : host.lifecycle().directories.find(entry.key());
-        return directory == null || host.engine().snapshots().space().hasRoomToOpen(directory.path());
+        return directory == null
+                || (directory.storeRefusal() == null
+                        && host.engine().snapshots().space().hasRoomToOpen(directory.path()));
     }
 }

@@ -12,17 +12,22 @@ import io.flotilla.model.TermRuns;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.rsm.StateDamage;
+import io.flotilla.snapshot.CorruptSnapshotException;
 import io.flotilla.snapshot.ReceivedDirectory;
 import io.flotilla.snapshot.SnapshotHeader;
 import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.snapshot.SnapshotReader;
 import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.SnapshotStorage.StoredFile;
+import io.flotilla.statemachine.DamagedStateException;
 import io.flotilla.statemachine.SnapshotFile;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.StopSignal;
+import io.flotilla.statemachine.StoppedException;
+import io.flotilla.statemachine.directory.GenerationWriter;
 import io.flotilla.statemachine.directory.ReplicaDirectory;
+import io.flotilla.statemachine.directory.RowLoader;
 import io.flotilla.statemachine.directory.StateHome;
 import io.flotilla.statemachine.managed.ManagedStateMachine;
 import io.flotilla.statemachine.managed.ManagedStorage;
@@ -103,6 +108,9 @@ public final class MachineOpener {
             }
             ReplicaMachine opened;
             if (snapshot != null && (machine.kind() != StateMachineKind.ON_DISK || snapshot.installing())) {
+                if (storage != null && directory != null && snapshot.isDirectory()) {
+                    loadRows(key, directory, snapshot, storage.rowLoader(), meter.countChecks(stop));
+                }
                 opened = recover(key, machine, directory, snapshot, meter, stop);
             } else {
                 long commandIndex = machine.open(stop);
@@ -114,6 +122,10 @@ public final class MachineOpener {
                 if (snapshot != null && snapshot.installing()) {
                     verify(storage, opened.damage(), meter, stop);
                     rejectDamagedDownload(key, snapshot, opened.damage());
+                }
+                String damage = storage.knownDamage();
+                if (damage != null) {
+                    opened.damage().onFailure(new DamagedStateException(damage));
                 }
                 opened.setWarnings(storage.warnings(), storage::problems);
                 opened.setStorage(storage);
@@ -128,6 +140,20 @@ public final class MachineOpener {
                 throw known;
             }
             throw unavailable(key + " cannot create or open its state machine: " + e, e);
+        }
+    }
+
+    private static void loadRows(
+            ReplicaKey key,
+            ReplicaDirectory directory,
+            SnapshotRecord snapshot,
+            @Nullable RowLoader loader,
+            StopSignal stop)
+            throws StoppedException {
+        try {
+            GenerationWriter.loadRows(directory, snapshot.name(), loader, stop);
+        } catch (IOException | UncheckedIOException e) {
+            throw unusable(key, snapshot, "cannot be loaded: " + e.getMessage(), e);
         }
     }
 
@@ -293,6 +319,8 @@ public final class MachineOpener {
         List<SnapshotFile> files = reader.files(directory);
         try {
             machine.recoverFromSnapshot(meter.measure(reader.state()), files, stop);
+        } catch (CorruptSnapshotException e) {
+            throw e; // the caller lets the replica fetch another
         } catch (Throwable e) { // user code may throw anything
             throw unavailable(key + " state machine cannot recover from its snapshot: " + e, e);
         } finally {

@@ -437,7 +437,7 @@ public final class ReplicaCatalog {
                 entry.clock = timers.clockRecord();
             }
             if (handle.machine().kind() == StateMachineKind.ON_DISK && !handle.awaitsUpgrade()) {
-                entry.damage = handle.machine().damage().ownReason();
+                entry.damage = handle.machine().damage().reason();
             }
             entry.stoppedTerm = handle.leader().term();
             entry.lastMemberships = handle.committedMembership() == null

@@ -157,6 +157,12 @@ public final class StateDirectories {
         return sharedStores.values();
     }
 
+    /** The {@linkplain SharedStore#refusal refusal} of the store that has this replica; null if there is none. */
+    public @Nullable String storeRefusal(ReplicaKey key) {
+        StateHome home = find(key);
+        return home == null ? null : home.storeRefusal();
+    }
+
     /** Adds an absolute path under which state machines keep their files. */
     public void addRoot(Path root) {
         if (roots.add(root)) {
@@ -260,9 +266,9 @@ public final class StateDirectories {
         }
         DirectoryRecord record = recordOf(key, root, store != null);
         requireOwn(key, directory, record);
-        if (directory.storeDamage() != null && !isRecorded(key)) {
-            throw new FlotillaException.Unavailable(
-                    Outcome.NOT_APPLIED, key + " cannot start: " + directory.storeDamage(), null);
+        String refusal = directory.storeRefusal();
+        if (refusal != null && !isRecorded(key)) {
+            throw new FlotillaException.Unavailable(Outcome.NOT_APPLIED, key + " cannot start: " + refusal, null);
         }
         Location location = locations.computeIfAbsent(key, unused -> new Location(record));
         location.record = record;
@@ -295,7 +301,8 @@ public final class StateDirectories {
         String conflict = owner.conflict(home, known != null);
         if (known != null && known.record.shared() != wanted.shared()) {
             conflict = "its state in " + known.record.root() + " is in " + kindOf(known.record)
-                    + ", but its factory uses " + kindOf(wanted) + "; start it with the kind of store that created it";
+                    + ", but its factory uses " + kindOf(wanted) + "; start it with the kind of store that created it,"
+                    + " or call Groups.rebuild to fetch it into the new store";
         } else if (conflict != null) {
             conflict += "; mount this host's own disks, or move that directory away";
         }

@@ -1,8 +1,15 @@
 package io.flotilla.rocksdb;
 
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.Slice;
 import org.rocksdb.WriteBatch;
 
 /**
@@ -18,7 +25,7 @@ import org.rocksdb.WriteBatch;
 final class Catalog {
     static final byte[] DEAD_COPIES = {0, 'd'};
 
-    private static final byte[] REPLICAS = {0, 'c'};
+    static final byte[] REPLICAS = {0, 'c'};
 
     /** What the catalog holds for a replica. */
     record Entry(long copy, LastApplied progress) {
@@ -40,6 +47,24 @@ final class Catalog {
     /** The common start of a replica's keys, whatever the incarnation of its group. */
     static byte[] prefixOf(long groupId, long replicaId) {
         return append(REPLICAS, groupId, replicaId);
+    }
+
+    static long groupOf(byte[] key) {
+        return ByteBuffer.wrap(key).getLong(REPLICAS.length);
+    }
+
+    /** The keys that start with {@code prefix}, with their values. */
+    static List<ReadView.Entry> list(RocksDB db, byte[] prefix) throws RocksDBException {
+        List<ReadView.Entry> rows = new ArrayList<>();
+        try (Slice end = new Slice(Objects.requireNonNull(ReadView.prefixEnd(prefix)));
+                ReadOptions reads = new ReadOptions().setTotalOrderSeek(true).setIterateUpperBound(end);
+                RocksIterator cursor = db.newIterator(reads)) {
+            for (cursor.seek(prefix); cursor.isValid(); cursor.next()) {
+                rows.add(new ReadView.Entry(cursor.key(), cursor.value()));
+            }
+            cursor.status();
+        }
+        return rows;
     }
 
     static byte[] deadKeyOf(long copy) {

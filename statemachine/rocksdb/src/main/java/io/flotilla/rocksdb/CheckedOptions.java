@@ -7,6 +7,7 @@ import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BuiltinComparator;
 import org.rocksdb.ChecksumType;
 import org.rocksdb.CompactionStyle;
+import org.rocksdb.Filter;
 import org.rocksdb.Options;
 import org.rocksdb.RocksMemEnv;
 import org.rocksdb.SkipListMemTableConfig;
@@ -19,6 +20,8 @@ import org.rocksdb.WALRecoveryMode;
 final class CheckedOptions extends Options {
     /** RocksDB has no getter for the comparator. */
     private boolean bytewise = true;
+
+    private boolean ignoresFilters;
 
     /** It is closed with these options. */
     final SpaceLimit spaceLimit = new SpaceLimit(this);
@@ -39,6 +42,20 @@ final class CheckedOptions extends Options {
     public Options setComparator(AbstractComparator comparator) {
         bytewise = false;
         return super.setComparator(comparator);
+    }
+
+    /** Makes the database neither read nor write Bloom filters. */
+    void ignoreFilters() {
+        ignoresFilters = true;
+        if (tableFormatConfig() instanceof BlockBasedTableConfig table) {
+            Filter filter = table.filterPolicy();
+            setTableFormatConfig(table.setFilterPolicy(null));
+            table.setFilterPolicy(filter); // the application may use its configuration again
+        }
+    }
+
+    static boolean ignoresFilters(Options options) {
+        return options instanceof CheckedOptions checked && checked.ignoresFilters;
     }
 
     static boolean hasBlockTables(Options options) {

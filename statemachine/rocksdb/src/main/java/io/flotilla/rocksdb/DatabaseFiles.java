@@ -39,7 +39,11 @@ final class DatabaseFiles {
     }
 
     long tableBytes() {
-        return endingWith(".sst").stream()
+        return bytesOf(".sst");
+    }
+
+    long bytesOf(String suffix) {
+        return endingWith(suffix).stream()
                 .mapToLong(name -> directory.resolve(name).toFile().length())
                 .sum();
     }

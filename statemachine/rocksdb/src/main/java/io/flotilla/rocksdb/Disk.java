@@ -1,6 +1,7 @@
 package io.flotilla.rocksdb;
 
 import io.flotilla.snapshot.DiskUsage;
+import java.io.IOException;
 import java.nio.file.Path;
 
 /**
@@ -46,6 +47,13 @@ record Disk(long freeBytes, long reserveBytes) {
     /** Whether RocksDB can flush, and compact a little. The engine restarts replicas by the same rule. */
     boolean hasRoomToResume() {
         return freeBytes >= reserveBytes / 4;
+    }
+
+    /** Ends a copy before the disk is full, because deleting a part of a copy needs space too. */
+    void requireRoomForCopy(Path directory) throws IOException {
+        if (!hasRoomToResume()) {
+            throw new IOException("not enough disk space for a second copy of the state; free space in " + directory);
+        }
     }
 
     /** Whether commands are refused for lack of space, or soon will be. */

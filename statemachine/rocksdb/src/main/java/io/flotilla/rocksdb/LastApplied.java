@@ -21,11 +21,13 @@ record LastApplied(long index, long timeMs) {
     }
 
     void addTo(WriteBatch batch) throws RocksDBException {
-        batch.put(
-                KEY,
-                ByteBuffer.allocate(2 * Long.BYTES)
-                        .putLong(index)
-                        .putLong(timeMs)
-                        .array());
+        batch.put(KEY, encode());
+    }
+
+    byte[] encode() {
+        return ByteBuffer.allocate(2 * Long.BYTES)
+                .putLong(index)
+                .putLong(timeMs)
+                .array();
     }
 }

@@ -6,14 +6,17 @@ import io.flotilla.statemachine.DirectoryStateMachine;
 import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.StoppedException;
 import io.flotilla.statemachine.StorageFullException;
+import io.flotilla.statemachine.directory.RowLoader;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.RocksDBException;
 
 /** Runs a {@link RocksDbStateMachine} on the database in its replica's directory. */
-class RocksDbAdapter extends Adapter implements DirectoryStateMachine {
+class RocksDbAdapter extends Adapter implements DirectoryStateMachine, RowLoader {
     private final RocksDbStores stores;
     private volatile @Nullable Database database;
     private MemtableLimit.@Nullable Share memory;
@@ -39,6 +42,19 @@ class RocksDbAdapter extends Adapter implements DirectoryStateMachine {
         memory = stores.memtableLimit().add(database());
         startAt(database().progress());
         return progress().index();
+    }
+
+    @Override
+    public final void load(InputStream rows, Path directory, StopSignal stop) throws IOException, StoppedException {
+        stores.requireDescriptors(directory);
+        try (NewDatabase target = new NewDatabase(stores, directory)) {
+            LastApplied progress =
+                    RowStream.read(rows, stop, (key, value) -> target.put(KeySpace.WHOLE.stored(key), value));
+            target.put(LastApplied.KEY, progress.encode());
+            target.finish(stop);
+        } catch (RocksDBException e) {
+            throw Failures.of(directory, e);
+        }
     }
 
     @Override

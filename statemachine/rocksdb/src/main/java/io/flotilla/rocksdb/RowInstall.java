@@ -44,12 +44,8 @@ final class RowInstall implements AutoCloseable {
         }
     }
 
-    /** Stops before the disk is full, because deleting a part of a copy needs space too. */
     private void writePart() throws IOException, RocksDBException {
-        if (!database.disk().hasRoomToResume()) {
-            throw new IOException(
-                    "not enough disk space for a second copy of the state; free space in " + database.directory);
-        }
+        database.disk().requireRoomForCopy(database.directory);
         if (!hasWritten) {
             Catalog.addDead(batch, copy);
         }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.StoppedException;
+import io.flotilla.statemachine.directory.RowLoader;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
@@ -27,7 +28,7 @@ import java.util.zip.CheckedOutputStream;
  * </pre>
  */
 final class RowStream {
-    private static final byte[] MAGIC = "FLOTROW1".getBytes(US_ASCII);
+    private static final byte[] MAGIC = RowLoader.MAGIC.getBytes(US_ASCII);
     private static final int END = -1;
 
     private RowStream() {}
@@ -52,12 +53,12 @@ final class RowStream {
         out.flush();
     }
 
-    /** Reads the first bytes, and throws unless they are those of this format. */
-    static void requireStart(InputStream in) throws IOException {
-        if (!Arrays.equals(in.readNBytes(MAGIC.length), MAGIC)) {
-            throw new IOException("the snapshot holds no rows of a SharedRocksDb; a state machine of another type has"
-                    + " written it. A group needs the same kind of store on all its hosts");
-        }
+    /** Whether the next bytes are the first of this format. It consumes none. */
+    static boolean isNext(BufferedInputStream in) throws IOException {
+        in.mark(MAGIC.length);
+        boolean matches = Arrays.equals(in.readNBytes(MAGIC.length), MAGIC);
+        in.reset();
+        return matches;
     }
 
     /** The rows are known to be intact only when this returns. */
@@ -65,7 +66,9 @@ final class RowStream {
             throws IOException, StoppedException, E {
         CRC32C checksum = new CRC32C();
         DataInputStream in = new DataInputStream(new CheckedInputStream(new BufferedInputStream(source), checksum));
-        requireStart(in);
+        if (!Arrays.equals(in.readNBytes(MAGIC.length), MAGIC)) {
+            throw new IOException("the snapshot's rows are damaged: they do not start with " + RowLoader.MAGIC);
+        }
         try {
             LastApplied progress = new LastApplied(in.readLong(), in.readLong());
             for (int keyLength = in.readInt(); keyLength != END; keyLength = in.readInt()) {

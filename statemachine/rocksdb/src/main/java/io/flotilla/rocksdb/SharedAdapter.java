@@ -9,6 +9,7 @@ import io.flotilla.statemachine.StoppedException;
 import io.flotilla.statemachine.StorageFullException;
 import io.flotilla.statemachine.managed.LookupHold;
 import io.flotilla.statemachine.managed.ManagedStorage;
+import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -27,7 +28,7 @@ class SharedAdapter extends Adapter implements OnDiskStateMachine<SharedAdapter.
     record Place(RowBudget budget, SharedDatabase database, long groupId, long replicaId) {}
 
     /** The state for a snapshot. */
-    record Capture(SnapshotView view, LastApplied progress) {}
+    record Capture(SnapshotView view, LastApplied progress, long copy) {}
 
     private final Place place;
     private final SharedDatabase database;
@@ -70,6 +71,13 @@ class SharedAdapter extends Adapter implements OnDiskStateMachine<SharedAdapter.
         Catalog.Entry entry = database.entry(catalogKey());
         use(entry == null ? new Catalog.Entry(database.newCopy(), new LastApplied(0, 0)) : entry);
         return progress().index();
+    }
+
+    @Override
+    public final @Nullable String knownDamage() {
+        return database.files.damage.isUnreadable(rows().copy)
+                ? "its rows in " + database.directory + " cannot all be read"
+                : null;
     }
 
     private void use(Catalog.Entry entry) {
@@ -145,7 +153,8 @@ class SharedAdapter extends Adapter implements OnDiskStateMachine<SharedAdapter.
         try {
             database.sync(coveringSync, () -> stopping);
         } catch (UncheckedIOException e) {
-            if (Objects.requireNonNull(e.getCause()).getCause() instanceof StorageFullException full) {
+            StorageFullException full = Failures.fullDiskOf(e);
+            if (full != null) {
                 throw full; // the memtables still have all rows
             }
             throw e;
@@ -167,7 +176,7 @@ class SharedAdapter extends Adapter implements OnDiskStateMachine<SharedAdapter.
 
     @Override
     public final Capture prepareSnapshot() {
-        return new Capture(newSnapshot(), progress());
+        return new Capture(newSnapshot(), progress(), rows().copy);
     }
 
     @Override
@@ -175,6 +184,7 @@ class SharedAdapter extends Adapter implements OnDiskStateMachine<SharedAdapter.
             throws IOException, StoppedException {
         try {
             RowStream.write(capture.view, capture.progress, out, stop);
+            database.files.damage.forget(capture.copy);
         } finally {
             capture.view.release();
         }
@@ -184,11 +194,15 @@ class SharedAdapter extends Adapter implements OnDiskStateMachine<SharedAdapter.
     public void recoverFromSnapshot(InputStream in, StopSignal stop) throws IOException, StoppedException {
         long oldCopy = rows().copy;
         try (RowInstall install = new RowInstall(database, stop)) {
-            LastApplied progress = RowStream.read(in, stop, install::add);
+            BufferedInputStream state = new BufferedInputStream(in);
+            LastApplied progress = RowStream.isNext(state)
+                    ? RowStream.read(state, stop, install::add)
+                    : CheckpointRows.read(state, database, stop, install::add);
             use(install.finish(catalogKey(), oldCopy, progress));
         } catch (RocksDBException e) {
             throw database.onFailure(e);
         }
+        database.files.damage.forget(oldCopy);
         database.dead.add(oldCopy);
         database.sync(coveringSync, stop);
     }

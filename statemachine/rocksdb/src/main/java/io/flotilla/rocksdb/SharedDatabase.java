@@ -8,17 +8,14 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.RocksIterator;
-import org.rocksdb.Slice;
 import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
@@ -48,6 +45,12 @@ final class SharedDatabase extends OpenDatabase {
 
     private static final long OPEN_STALL_NS = 5_000_000_000L;
 
+    /** RocksDB looks for free space every five seconds, and then flushes. */
+    private static final long RESUME_NS = 15_000_000_000L;
+
+    private static final long BALLAST_BYTES_PER_TURN = 32 << 20;
+
+    final SharedFiles files;
     final DeadCopies dead = new DeadCopies(this);
     final WriteProbe probe = new WriteProbe(this);
 
@@ -62,10 +65,11 @@ final class SharedDatabase extends OpenDatabase {
         }
     }
 
-    private final SharedFiles files;
     private final MemtableLimit memory;
     private final MemtableLimit.Share share;
-    private final Set<StoredState> snapshots = ConcurrentHashMap.newKeySet();
+    /** The open snapshots, each with the copy that it reads, or 0. */
+    private final ConcurrentHashMap<StoredState, Long> snapshots = new ConcurrentHashMap<>();
+
     private final StoredState latest;
     private final Writes unsynced = new Writes(false);
     private final Writes synced = new Writes(true);
@@ -85,28 +89,58 @@ final class SharedDatabase extends OpenDatabase {
     private SharedDatabase(RocksDbStores stores, CheckedOptions options, SharedFiles files) throws IOException {
         super(options, files.state(), stores::disk);
         this.files = files;
-        this.latest = StoredState.latest(db, snapshots);
+        this.latest = StoredState.latest(db, snapshots.keySet(0L));
         this.memory = stores.memtableLimit();
         this.share = memory.add(this);
     }
 
-    /** The caller is the first user. */
+    /** Runs a {@link Repair} first if the store is marked, or if the open meets damage. The caller is the first user. */
     static SharedDatabase open(RocksDbStores stores, SharedFiles files) throws IOException {
         stores.requireDescriptors(files.state());
+        if (!files.damage.isMarked()) {
+            try {
+                return openAsItIs(stores, files);
+            } catch (UncheckedIOException e) {
+                if (!(e instanceof DamagedStateException) && !files.damage.isMarked()) {
+                    throw e;
+                }
+            }
+        }
+        new Repair(stores, files).run();
+        return openAsItIs(stores, files);
+    }
+
+    private static SharedDatabase openAsItIs(RocksDbStores stores, SharedFiles files) throws IOException {
+        files.makeRoomToOpen(stores::disk);
+        boolean marked = files.damage.isMarked();
         CheckedOptions options = stores.newOptions();
         options.setManualWalFlush(false);
+        options.setDisableAutoCompactions(marked || options.disableAutoCompactions());
         SharedDatabase database = new SharedDatabase(stores, options, files);
         try {
-            database.setDamaged(files.damage() != null);
+            database.setDamaged(marked);
+            files.deleteLeftovers();
             database.numbers.set(
                     ((database.progress().index() >>> NUMBERS_PER_START_BITS) + 1) << NUMBERS_PER_START_BITS);
             long deadlineNs = System.nanoTime() + OPEN_STALL_NS;
             database.sync(database.nextSync(), () -> System.nanoTime() - deadlineNs > 0);
-            database.list(Catalog.DEAD_COPIES).forEach(row -> database.dead.add(Catalog.copyOfDeadKey(row.key())));
+            database.findDeadCopies(marked);
+            files.ballast.grow(stores.disk(), Ballast.SYNC_BYTES);
             return database;
-        } catch (RuntimeException | Error e) {
+        } catch (IOException | RuntimeException | Error e) {
             try (database) {
                 throw e;
+            }
+        }
+    }
+
+    /** The open has moved the WAL into a table, so all these copies may be dropped. A repair leaves them out anyway. */
+    private void findDeadCopies(boolean marked) {
+        try {
+            Catalog.list(db, Catalog.DEAD_COPIES).forEach(row -> dead.addDeleted(Catalog.copyOfDeadKey(row.key()), 0));
+        } catch (RocksDBException e) {
+            if (!marked) {
+                throw Failures.of(directory, e);
             }
         }
     }
@@ -147,9 +181,13 @@ final class SharedDatabase extends OpenDatabase {
         return latest;
     }
 
-    /** The caller must release it. */
-    StoredState newSnapshot() {
-        return new StoredState(db, 0, snapshots);
+    /** For the rows of one copy. The caller must release it. */
+    StoredState newSnapshot(long copy) {
+        return new StoredState(db, 0, snapshots.keySet(copy));
+    }
+
+    boolean hasView(long copy) {
+        return snapshots.containsValue(copy);
     }
 
     Catalog.@Nullable Entry entry(StoredState state, byte[] key) {
@@ -157,7 +195,7 @@ final class SharedDatabase extends OpenDatabase {
             byte[] value = db.get(state.reads, key);
             return value == null ? null : Catalog.Entry.decode(value);
         } catch (RocksDBException e) {
-            throw onFailure(e);
+            throw onCatalogFailure(e);
         }
     }
 
@@ -167,18 +205,11 @@ final class SharedDatabase extends OpenDatabase {
 
     /** The keys of the catalog that start with {@code prefix}, with their values. */
     List<ReadView.Entry> list(byte[] prefix) {
-        List<ReadView.Entry> rows = new ArrayList<>();
-        try (Slice end = new Slice(Objects.requireNonNull(ReadView.prefixEnd(prefix)));
-                ReadOptions reads = new ReadOptions().setTotalOrderSeek(true).setIterateUpperBound(end);
-                RocksIterator cursor = db.newIterator(reads)) {
-            for (cursor.seek(prefix); cursor.isValid(); cursor.next()) {
-                rows.add(new ReadView.Entry(cursor.key(), cursor.value()));
-            }
-            cursor.status();
+        try {
+            return Catalog.list(db, prefix);
         } catch (RocksDBException e) {
-            throw onFailure(e);
+            throw onCatalogFailure(e);
         }
-        return rows;
     }
 
     /** Writes atomically, and waits while RocksDB stalls writes. A write that fails is not visible. */
@@ -209,10 +240,30 @@ final class SharedDatabase extends OpenDatabase {
             if (Failures.hasCode(e, Status.Code.Incomplete)) {
                 return false;
             }
-            hasFailedWrite = true;
-            probe.onFailure();
-            throw onFailure(e);
+            onFailedWrite(e);
+            probe.onFailure(e);
+            throw Failures.ofSharedWrite(directory, e);
         }
+    }
+
+    /** Returns the error with which RocksDB refuses all writes; null if it takes them, or only stalls. */
+    @Nullable
+    RocksDBException writeNothing() {
+        try (WriteBatch nothing = new WriteBatch()) {
+            db.write(unsynced.atOnce, nothing);
+            return null;
+        } catch (RocksDBException e) {
+            if (Failures.hasCode(e, Status.Code.Incomplete)) {
+                return null;
+            }
+            onFailedWrite(e);
+            return e;
+        }
+    }
+
+    private void onFailedWrite(RocksDBException cause) {
+        hasFailedWrite = true;
+        markIfDamaged(cause);
     }
 
     private void awaitEndOfStall(StopSignal stop) {
@@ -284,28 +335,79 @@ final class SharedDatabase extends OpenDatabase {
                 Catalog.addDead(batch, copy);
                 copies.add(copy);
             }
-            write(batch, stop);
+            despiteFullDisk(endsStall -> write(batch, endsStall), stop);
         } catch (RocksDBException e) {
             throw onFailure(e);
         }
-        copies.forEach(dead::add);
-        sync(nextSync(), stop);
+        long sync = nextSync();
+        for (long copy : copies) {
+            files.damage.forget(copy);
+            dead.addDeleted(copy, sync);
+        }
+        despiteFullDisk(endsStall -> sync(sync, endsStall), stop);
+        dead.dropFiles();
     }
 
-    /** Translates an error. Damage marks the whole store, because a compaction that meets it fails all later writes. */
-    UncheckedIOException onFailure(RocksDBException cause) {
-        UncheckedIOException failure = Failures.of(directory, cause);
-        if (failure instanceof DamagedStateException) {
-            files.markDamaged(String.valueOf(cause.getMessage()));
-            setDamaged(true);
+    /** If a write fails or stalls for lack of space, releases the ballast, and repeats it until RocksDB has resumed. */
+    private void despiteFullDisk(Consumer<StopSignal> write, StopSignal stop) {
+        long deadlineNs = System.nanoTime();
+        while (true) {
+            try {
+                write.accept(() -> stop.isStopped() || !disk().hasRoomToResume());
+                return;
+            } catch (UncheckedIOException e) {
+                if (Failures.fullDiskOf(e) == null || stop.isStopped()) {
+                    throw e;
+                } else if (files.ballast.release()) {
+                    deadlineNs = System.nanoTime() + RESUME_NS;
+                } else if (System.nanoTime() - deadlineNs >= 0) {
+                    throw e;
+                }
+                LockSupport.parkNanos(STALL_PAUSE_NS);
+            }
         }
-        return failure;
+    }
+
+    /** Translates the error of a read. */
+    UncheckedIOException onFailure(RocksDBException cause) {
+        markIfDamaged(cause);
+        return Failures.ofSharedRead(directory, cause);
+    }
+
+    private UncheckedIOException onCatalogFailure(RocksDBException cause) {
+        if (Failures.isDamage(cause)) {
+            files.damage.onUnreadableCatalog();
+        }
+        return onFailure(cause);
+    }
+
+    /**
+     * Stops compactions, because one that meets the damage fails all later writes. It also reads the catalog, which a
+     * rebuild needs once it has given up its voter.
+     */
+    private void markIfDamaged(RocksDBException cause) {
+        if (Failures.isDamage(cause) && files.damage.mark(String.valueOf(cause.getMessage()))) {
+            setDamaged(true);
+            try {
+                Catalog.list(db, Catalog.REPLICAS);
+            } catch (RocksDBException e) {
+                onCatalogFailure(e);
+            }
+        }
+    }
+
+    /** See {@link io.flotilla.statemachine.directory.SharedStore#refusal}. */
+    @Nullable
+    String refusal() {
+        String writes = probe.refusal();
+        return writes == null && files.damage.isInCatalog() ? files.damage.describe() : writes;
     }
 
     @Override
     void reclaim() {
         whileOpen(() -> probe.run(db.getLongProperty("rocksdb.background-errors") > 0));
         whileOpen(dead::sweep);
+        whileOpen(() -> files.ballast.grow(disk(), BALLAST_BYTES_PER_TURN));
         super.reclaim();
     }
 
@@ -317,12 +419,18 @@ final class SharedDatabase extends OpenDatabase {
     @Override
     void finishWrites() {
         share.remove();
+        try {
+            probe.run(
+                    db.getLongProperty("rocksdb.background-errors") > 0); // marks damage that a compaction has just met
+        } catch (RocksDBException e) {
+            // the next open finds the damage again
+        }
         db.cancelAllBackgroundWork(false);
     }
 
     @Override
     void releaseViews() {
-        snapshots.forEach(StoredState::close);
+        snapshots.keySet().forEach(StoredState::close);
         unsynced.close();
         synced.close();
     }

@@ -3,27 +3,32 @@ package io.flotilla.rocksdb;
 import io.flotilla.statemachine.directory.ReplicaDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The directory of a {@link SharedRocksDb}, with its owner and its mark of damage. It has the layout of a
- * {@link ReplicaDirectory}, and a file {@code DAMAGED} once damage was found. Thread safe.
+ * The directory of a {@link SharedRocksDb}, with its owner, its mark of damage and its ballast. It has the layout of a
+ * {@link ReplicaDirectory}. Thread safe.
  */
 final class SharedFiles {
+    /** An open writes a manifest, an options file and a log, besides the table for its WAL. */
+    static final long METADATA_BYTES = 256 << 10;
 
-    private final ReplicaDirectory directory;
-    private final Path state;
-    // These two change under the lock of this.
+    final ReplicaDirectory directory;
+    final StoreDamage damage;
+    final Ballast ballast;
+
+    private volatile Path state;
+    /** Changes under the lock of {@code this}. */
     private volatile @Nullable String owner;
-    private volatile @Nullable String damage;
 
     /** Creates the directory if need be. */
     SharedFiles(Path root) throws IOException {
         this.directory = ReplicaDirectory.ofSharedStore(root);
         this.state = directory.openLive();
         this.owner = directory.owner();
-        String mark = directory.damageMark();
-        this.damage = mark == null ? null : describe(mark);
+        this.damage = new StoreDamage(directory);
+        this.ballast = new Ballast(directory.ballast());
     }
 
     /** Whether that directory of a database is one of a shared store. */
@@ -58,24 +63,30 @@ final class SharedFiles {
         }
     }
 
-    /** Null if none is known. */
-    @Nullable
-    String damage() {
-        return damage;
+    /** Makes a durable generation the live one. Only before the store opens. */
+    void switchTo(String generation) throws IOException {
+        directory.switchTo(generation);
+        state = directory.stateOf(generation);
     }
 
-    synchronized void markDamaged(String finding) {
-        if (damage == null) {
-            damage = describe(finding);
-            try {
-                directory.markDamaged(finding);
-            } catch (IOException e) {
-                // after a restart, a read finds the damage again
-            }
+    /** Deletes earlier generations and unfinished copies. The caller must hold RocksDB's lock on {@link #state}. */
+    void deleteLeftovers() throws IOException {
+        if (!state.equals(directory.stateOf(String.valueOf(directory.live())))) {
+            throw new IOException("another process has just repaired it; stop that process, and open the store again");
         }
+        directory.deleteLeftovers();
     }
 
-    private String describe(String finding) {
-        return String.valueOf(Failures.damage(state, finding).getMessage());
+    /** Releases the ballast if need be. Throws if that is not enough, because a failed open leaves files behind. */
+    void makeRoomToOpen(Supplier<Disk> disk) throws IOException {
+        long neededBytes = new DatabaseFiles(state).bytesOf(".log") + METADATA_BYTES;
+        if (disk.get().freeBytes() < neededBytes) {
+            ballast.release();
+        }
+        long freeBytes = disk.get().freeBytes();
+        if (freeBytes < neededBytes) {
+            throw new IOException("its disk has " + freeBytes + " bytes free, and the open needs " + neededBytes
+                    + "; free space, or enlarge the disk");
+        }
     }
 }

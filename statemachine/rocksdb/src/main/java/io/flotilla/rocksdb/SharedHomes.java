@@ -2,6 +2,7 @@ package io.flotilla.rocksdb;
 
 import io.flotilla.statemachine.directory.SharedStore;
 import io.flotilla.statemachine.directory.StateHome;
+import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -39,12 +40,17 @@ final class SharedHomes implements SharedStore {
 
     @Override
     public @Nullable String damage() {
-        return files.damage();
+        return files.damage.describe();
+    }
+
+    @Override
+    public @Nullable String refusal() {
+        return database.refusal();
     }
 
     @Override
     public List<String> problems() {
-        return Stream.of(database.warnings(), database.reclaimer.problems(), database.probe.problems())
+        return Stream.of(database.warnings(), database.reclaimer.problems())
                 .flatMap(List::stream)
                 .map(problem -> "the store in " + files.path() + ": " + problem)
                 .toList();
@@ -101,12 +107,15 @@ final class SharedHomes implements SharedStore {
 
         @Override
         public void requireOwnSnapshot(InputStream state) throws IOException {
-            RowStream.requireStart(state);
+            BufferedInputStream in = new BufferedInputStream(state);
+            if (!RowStream.isNext(in)) {
+                CheckpointRows.requireStart(in);
+            }
         }
 
         @Override
-        public @Nullable String storeDamage() {
-            return files.damage();
+        public @Nullable String storeRefusal() {
+            return refusal();
         }
     }
 }

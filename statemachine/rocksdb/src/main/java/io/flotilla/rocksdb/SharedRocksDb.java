@@ -21,8 +21,9 @@ import org.rocksdb.Options;
  * }
  * }</pre>
  *
- * <p>A store belongs to the first host that starts a replica in it. A group needs the same kind of store on all its
- * hosts. The groups share their fate: a stall or a full disk pauses all of them, and damage marks all of them.
+ * <p>A store belongs to the first host that starts a replica in it. A stall or a full disk pauses all its groups.
+ * Damage costs only the replicas that cannot be read. This store and {@link RocksDbStores} install each other's
+ * snapshots, from release 0.12 on.
  *
  * @since 0.11
  */
@@ -40,12 +41,14 @@ public final class SharedRocksDb implements AutoCloseable {
     }
 
     /**
-     * Opens the store, or creates it. Blocks while RocksDB recovers its latest writes.
+     * Opens the store, or creates it. Blocks while RocksDB recovers its latest writes. A store that has met damage is
+     * first read whole, and copied if all its replicas are readable, so the time then grows with its size.
      *
      * @param root the store's files are in its subdirectory {@code all-groups}
      * @param memoryBytes the native memory for cached blocks, indexes and memtables, at least 8 MiB
      * @throws IllegalArgumentException if {@code memoryBytes} is too small
-     * @throws UncheckedIOException if the store is damaged, is open already, or cannot be written, as on a full disk
+     * @throws UncheckedIOException if the store is too damaged to open, is open already, or cannot be written, as on a
+     *     full disk once its ballast is used up
      */
     public static SharedRocksDb open(Path root, long memoryBytes) {
         return open(root, memoryBytes, options -> {});

@@ -43,7 +43,7 @@ final class SharedRows implements RowSource {
 
     SnapshotView newSnapshot() {
         long version = index;
-        StoredState stored = database.newSnapshot();
+        StoredState stored = database.newSnapshot(copy);
         try {
             if (writingIndex != version) { // only the snapshot knows whether it has that batch
                 Catalog.Entry entry = database.entry(stored, catalogKey);
@@ -109,6 +109,9 @@ final class SharedRows implements RowSource {
 
     @Override
     public UncheckedIOException onFailure(RocksDBException cause) {
+        if (Failures.isDamage(cause)) {
+            database.files.damage.onUnreadable(copy, Catalog.groupOf(catalogKey));
+        }
         return database.onFailure(cause);
     }
 }

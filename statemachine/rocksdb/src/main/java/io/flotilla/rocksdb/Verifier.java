@@ -43,8 +43,9 @@ final class Verifier implements AutoCloseable {
         this.options = new Options(databaseOptions).setCreateIfMissing(false).setWriteBufferManager(memtables);
         if (CheckedOptions.hasBlockTables(options)) {
             // The partitions of a filter are checked only when a table is opened with a filter policy and a cache.
-            options.setTableFormatConfig(
-                    new BlockBasedTableConfig().setBlockCache(cache).setFilterPolicy(filter));
+            options.setTableFormatConfig(new BlockBasedTableConfig()
+                    .setBlockCache(cache)
+                    .setFilterPolicy(CheckedOptions.ignoresFilters(databaseOptions) ? null : filter));
         }
     }
 
@@ -125,6 +126,32 @@ final class Verifier implements AutoCloseable {
                 throw Failures.damage(directory, "the MANIFEST names " + named + " table files instead of " + linked);
             }
             checkData(copy, stop);
+        }
+    }
+
+    /** Passes on the application's rows in a checkpoint. They are known to be intact only when this returns. */
+    LastApplied readCheckpoint(StopSignal stop, SnapshotView.RowSink<IOException> sink)
+            throws IOException, RocksDBException, StoppedException {
+        long recorded = checkBeforeOpen(new DatabaseFiles(directory));
+        options.setWalRecoveryMode(WALRecoveryMode.AbsoluteConsistency);
+        try (WalSequence wal = WalSequence.replayAfter(recorded);
+                RocksDB copy = RocksDB.openReadOnly(options.setWalFilter(wal), directory.toString());
+                ReadOptions reads = new ReadOptions().setTotalOrderSeek(true).setFillCache(false);
+                RocksIterator cursor = copy.newIterator(reads)) {
+            cursor.seekToFirst();
+            if (cursor.isValid()) {
+                if (!Arrays.equals(cursor.key(), LastApplied.KEY)) {
+                    throw new IOException("the snapshot's database has no applied index; a state machine of another"
+                            + " type has written it");
+                }
+                cursor.next();
+            }
+            for (; cursor.isValid(); cursor.next()) {
+                stop.throwIfStopped();
+                sink.accept(KeySpace.WHOLE.fromStored(cursor.key()), cursor.value());
+            }
+            cursor.status();
+            return LastApplied.readFrom(copy);
         }
     }
 

@@ -1,12 +1,11 @@
 package io.flotilla.rocksdb;
 
-import java.io.UncheckedIOException;
-import java.util.List;
-import org.rocksdb.WriteBatch;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.RocksDBException;
 
 /**
- * Finds out why a {@link SharedDatabase} refuses writes, even if no group writes. A compaction may have met damage, and
- * RocksDB does not resume after every error. One thread runs it, and any thread reads the result.
+ * Finds out whether a {@link SharedDatabase} refuses writes, even if no group writes. A compaction may have met damage,
+ * and RocksDB does not resume after every error. Thread safe.
  */
 final class WriteProbe {
     /** RocksDB looks for free space every five seconds, which is also the period of the probes. */
@@ -14,37 +13,43 @@ final class WriteProbe {
 
     private final SharedDatabase database;
     private volatile boolean suspected;
-    private volatile List<String> problems = List.of();
+    private volatile @Nullable String refusal;
+    /** Guarded by {@code this}. */
     private int failuresWithRoom;
 
     WriteProbe(SharedDatabase database) {
         this.database = database;
     }
 
-    /** Thread safe. */
-    void onFailure() {
+    /** Reports the failure of a write. RocksDB resumes by itself after a full disk, so that is probed later. */
+    void onFailure(RocksDBException cause) {
         suspected = true;
+        if (refusal == null && !Failures.isFull(cause)) {
+            run(true);
+        }
     }
 
-    void run(boolean hadBackgroundError) {
-        if ((!suspected && !hadBackgroundError) || database.isStopped()) {
+    synchronized void run(boolean hadError) {
+        if (!suspected && !hadError) {
             return;
         }
         suspected = false;
-        try (WriteBatch nothing = new WriteBatch()) {
-            database.tryWrite(nothing);
-            failuresWithRoom = 0;
-            problems = List.of();
-        } catch (UncheckedIOException e) {
-            failuresWithRoom = database.disk().hasRoomToResume() ? failuresWithRoom + 1 : 0;
-            problems = failuresWithRoom < MAX_FAILURES
-                    ? List.of()
-                    : List.of("it refuses all writes although its disk has room (" + e.getMessage()
-                            + "); check the disk, and restart the process");
+        RocksDBException failure = database.writeNothing();
+        boolean full = failure != null && Failures.isFull(failure);
+        failuresWithRoom = full && database.disk().hasRoomToResume() ? failuresWithRoom + 1 : 0;
+        refusal = failure == null || (full && failuresWithRoom < MAX_FAILURES)
+                ? null
+                : "the store in " + database.files.path() + " refuses all writes; check the disk, and restart the"
+                        + " process (" + (Failures.isDamage(failure) ? "it is damaged: " : "") + failure.getMessage()
+                        + ")";
+        if (failure != null) {
+            suspected = true;
         }
     }
 
-    List<String> problems() {
-        return problems;
+    /** Why the store refuses writes although its disk has room, with the remedy; null if it does not. */
+    @Nullable
+    String refusal() {
+        return refusal;
     }
 }

@@ -2,6 +2,7 @@ package io.flotilla.rocksdb;
 
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -38,6 +39,20 @@ enum FileKind {
             content.seek(bit / Byte.SIZE);
             content.write(value ^ (1 << (bit % Byte.SIZE)));
         }
+    }
+
+    /** Flips a bit of a value that does not compress, in each table that has it. Returns false if none has. */
+    static boolean flipInTables(Path database, byte[] value) throws IOException {
+        String part = new String(value, value.length / 2, 16, StandardCharsets.ISO_8859_1);
+        boolean found = false;
+        for (String name : new DatabaseFiles(database).endingWith(".sst")) {
+            String content = Files.readString(database.resolve(name), StandardCharsets.ISO_8859_1);
+            for (int at = content.indexOf(part); at >= 0; at = content.indexOf(part, at + 1)) {
+                flip(database.resolve(name), (long) at * Byte.SIZE);
+                found = true;
+            }
+        }
+        return found;
     }
 
     static void flipMiddle(Path file) throws IOException {

@@ -9,6 +9,11 @@ import io.flotilla.StoppedHost;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.LogLines;
 import io.flotilla.host.HostGroups;
+import io.flotilla.statemachine.CommandBatch;
+import io.flotilla.statemachine.DirectoryStateMachine;
+import io.flotilla.statemachine.Result;
+import io.flotilla.statemachine.StateMachineFactory;
+import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.directory.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -203,27 +208,68 @@ class SharedHostTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"h1", "h2"})
-    void snapshotOfTheOtherKindOfStoreIsRefused(String withSeparateDatabases) {
+    void snapshotAndExportOfTheOtherKindOfStoreAreInstalled(String withSeparateDatabases) {
         useSeparateDatabases(withSeparateDatabases);
         foundWithRow(1, 1);
         hosts.host("h1").exportSnapshot(1, root.resolve("export"));
 
+        hosts.await(hosts.host("h1").addMember(1, "h2", "", TIMEOUT));
+        hosts.host("h2")
+                .groups()
+                .importSnapshot(
+                        GroupConfig.founding(2, 1, Map.of(1L, "h2")), root.resolve("export"), hosts.factory("h2"));
+        hosts.await(hosts.host("h2").ready(2, TIMEOUT));
+        hosts.kill("h2");
+
+        assertThat(hosts.start("h2")).isEmpty();
+        assertThat(hosts.read("h2", 1)).isEqualTo("group=1");
+        assertThat(hosts.read("h2", 2)).isEqualTo("group=1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"h1", "h2"})
+    void snapshotOfAnotherTypeOfStateMachineIsRefused(String withOtherType) {
+        hosts.others.put(
+                withOtherType,
+                StateMachineFactory.inDirectory(root.resolve("other"), (group, replica) -> new OneFile()));
+        foundWithRow(1, 1);
+
         var added = hosts.host("h1").addMember(1, "h2", "", Duration.ofSeconds(20));
-        hosts.until(() -> problems("h2").toString().contains("the same kind of store on all its hosts"));
+
+        hosts.until(() -> problems("h2").toString().contains("a state machine of another type has written it"));
         hosts.until(added::isCompletedExceptionally);
-        assertThatThrownBy(() -> hosts.host("h2")
-                        .groups()
-                        .importSnapshot(
-                                GroupConfig.founding(2, 1, Map.of(1L, "h2")),
-                                root.resolve("export"),
-                                hosts.factory("h2")))
-                .isInstanceOf(FlotillaException.class)
-                .hasMessageContaining("the same kind of store on all its hosts");
-        assertThat(hosts.read("h1", 1)).isEqualTo("group=1");
+    }
+
+    /** A directory state machine without RocksDB. It has no state, and is never opened again. */
+    private static final class OneFile implements DirectoryStateMachine {
+        @Override
+        public long open(Path directory, StopSignal stop) {
+            return 0;
+        }
+
+        @Override
+        public void update(CommandBatch batch) {
+            while (batch.next()) {
+                batch.result(Result.NONE);
+            }
+        }
+
+        @Override
+        public Object lookup(Object query) {
+            return "";
+        }
+
+        @Override
+        public void sync() {}
+
+        @Override
+        public void checkpoint(Path target) throws IOException {
+            Files.createFile(Files.createDirectory(target).resolve("data"));
+        }
     }
 
     @Test
-    void damageMarksAllGroupsOnceAndItsRemedyWorks() throws IOException {
+    void storeWithoutAReadableCatalogKeepsItsVotersAndIsReplaced() throws IOException {
         foundWithRow(1, 3);
         foundWithRow(2, 3);
         damageFirstBlock("h1");
@@ -232,8 +278,14 @@ class SharedHostTest {
         assertThatThrownBy(() -> hosts.read("h1", 1)).hasStackTraceContaining("is damaged");
 
         hosts.until(() -> hosts.host("h2").leader(2).replicaId() > 1);
+        assertThat(problems("h1").toString()).contains("restart the process");
+        SharedDatabase database = hosts.store("h1").database();
+        database.sync(database.nextSync(), () -> false); // gives the store a readable first key, so that it opens
+        hosts.kill("h1");
+        hosts.start("h1");
+        assertThat(problems("h1").toString()).contains("its catalog cannot be read");
         assertThat(problems("h1"))
-                .filteredOn(line -> line.contains("damaged"))
+                .filteredOn(line -> line.startsWith("the store in"))
                 .singleElement()
                 .asString()
                 .contains("move the directory all-groups away");

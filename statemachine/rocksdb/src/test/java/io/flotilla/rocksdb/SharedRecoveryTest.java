@@ -78,25 +78,75 @@ class SharedRecoveryTest {
         }
     }
 
-    /** As after a server's restore, when the first start uses the wrong kind of store. */
     @Test
-    void wrongKindOfStoreAfterAnImportCanBeCorrected() {
-        try (SharedStage hosts = new SharedStage(root, 1)) {
+    void restoredReplicaStartsInTheOtherKindOfStore() {
+        try (RocksDbStores other = new RocksDbStores(root.resolve("h2"), Replicas.MEMORY_BYTES);
+                SharedStage hosts = new SharedStage(root, 1)) {
             foundWithRow(hosts, 1, 1);
             hosts.host("h1").exportSnapshot(1, root.resolve("export"));
             hosts.kill("h2");
             try (StoppedHost stopped = hosts.stage.stopped("h2")) {
                 stopped.importSnapshot(GroupConfig.founding(1, 1, Map.of(1L, "h2")), root.resolve("export"));
             }
-            try (RocksDbStores wrong = new RocksDbStores(root.resolve("h2"), Replicas.MEMORY_BYTES)) {
-                hosts.others.put("h2", wrong.factory((group, replica) -> new Notes()));
-                assertThat(hosts.start("h2").get(1L)).hasMessageContaining("the same kind of store");
-                hosts.kill("h2");
-            }
-            hosts.others.clear();
+            hosts.others.put("h2", other.factory((group, replica) -> new Notes()));
 
             assertThat(hosts.start("h2")).isEmpty();
             assertThat(hosts.read("h2", 1)).isEqualTo("group=1");
+        }
+    }
+
+    @Test
+    void damageCostsOneReplicaAndHealthLeadsToItsRepair() throws IOException {
+        try (SharedStage hosts = new SharedStage(root, 1, true)) {
+            hosts.place(3);
+            hosts.restartWithFlip("h1", 2);
+            long sound = hosts.host("h1").info(3).replicaId();
+
+            assertThatThrownBy(() -> hosts.read("h1", 2)).hasStackTraceContaining("is damaged");
+            assertThat(hosts.problems("h1").toString())
+                    .contains("call Groups.rebuild for each group that it cannot read: [2]");
+            hosts.kill("h1");
+            assertThat(hosts.start("h1")).isEmpty();
+            assertThat(hosts.host("h1").info().state().damagedReplicas()).isOne();
+            assertThat(hosts.problems("h1").toString()).contains("[2]. Restore or destroy");
+            hosts.read("h1", 3);
+            hosts.await(hosts.host("h2").transferLeadership(3, sound, SharedStage.TIMEOUT));
+            hosts.await(hosts.host("h1").groups().rebuild(2, SharedStage.TIMEOUT));
+            assertThat(hosts.problems("h1").toString()).contains("restart the process");
+            hosts.kill("h1");
+            assertThat(hosts.start("h1")).isEmpty();
+
+            hosts.until(() -> hosts.problems("h1").isEmpty());
+            assertThat(hosts.read("h1", 2)).isEqualTo(hosts.read("h2", 2));
+            assertThat(hosts.host("h1").info(3).replicaId()).isEqualTo(sound);
+        }
+    }
+
+    @Test
+    void storeThatRefusesWritesKeepsItsVotersAndARestartIsEnough() throws IOException {
+        try (SharedStage hosts = new SharedStage(root, 1, true)) {
+            hosts.place(3);
+            hosts.restartWithFlip("h1", 2);
+            hosts.write("h2", 1, "more=1");
+            hosts.write("h2", 3, "more=1");
+            hosts.read("h1", 3);
+            long sound = hosts.host("h1").info(3).replicaId();
+            assertThatThrownBy(hosts.store("h1").database().db::compactRange).hasMessageContaining("checksum");
+
+            hosts.write("h2", 3, "more=2");
+            hosts.runUntil(() -> false, 60_000);
+
+            assertThat(hosts.problems("h1").toString()).contains("refuses all writes", "restart the process");
+            assertThatThrownBy(() -> hosts.await(hosts.host("h1").groups().rebuild(3, SharedStage.TIMEOUT)))
+                    .hasMessageContaining("cannot be rebuilt here");
+            for (long group = 1; group <= 3; group++) {
+                assertThat(hosts.host("h2").info(group).membership().voters()).containsValue("h1");
+                assertThat(hosts.host("h2").leader(group).hostId()).isNotEqualTo("h1");
+            }
+            hosts.kill("h1");
+            assertThat(hosts.start("h1")).isEmpty();
+            assertThat(hosts.read("h1", 3).toString()).endsWith("more=2");
+            assertThat(hosts.host("h1").info(3).replicaId()).isEqualTo(sound);
         }
     }
 }

@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
 import io.flotilla.statemachine.StorageFullException;
+import io.flotilla.statemachine.directory.Directories;
 import io.flotilla.statemachine.managed.ManagedStateMachine;
 import io.flotilla.statemachine.testkit.CommandList;
 import io.flotilla.statemachine.testkit.SmallDisk;
@@ -73,6 +74,46 @@ class SharedSpaceTest {
             });
             assertThat(kept.lookup("rows")).isEqualTo(2);
         }
+    }
+
+    @Test
+    @Tag("slow")
+    void deletionFreesAFullDisk(@TempDir Path scratch) throws Exception {
+        try (SmallDisk disk = SmallDisk.mount(scratch, 64);
+                SharedRocksDb store = SharedRocksDb.open(disk.path(), Replicas.MEMORY_BYTES);
+                ManagedStateMachine small = open(store, 2)) {
+            try (ManagedStateMachine large = open(store, 1)) {
+                for (int index = 1; index <= 300; index++) {
+                    add(large, index);
+                }
+            }
+            store.database().db.compactRange();
+            disk.fillUp();
+            assertThatThrownBy(() -> add(small, 1)).hasStackTraceContaining(StorageFullException.class.getName());
+
+            store.database().delete(1, 1, () -> false);
+
+            assertThat(disk.path().toFile().getUsableSpace()).isGreaterThan(250L * ROW_BYTES);
+            add(small, 1);
+            store.reclaim();
+            assertThat(store.database().files.directory.ballast()).isNotEmptyFile();
+        }
+    }
+
+    @Test
+    void openWithoutRoomOrBallastNamesTheBytesAndWritesNothing(@TempDir Path root) throws Exception {
+        Path state;
+        try (SharedRocksDb store = SharedRocksDb.open(root, Replicas.MEMORY_BYTES)) {
+            state = store.database().directory;
+        }
+        List<Path> before = Directories.list(state);
+        var full = new RocksDbStores(
+                root, Replicas.MEMORY_BYTES, new RowBudget(0), options -> {}, () -> new Disk(1_000, 1 << 20));
+
+        assertThatThrownBy(() -> SharedRocksDb.open(root, full))
+                .hasMessageContainingAll("has 1000 bytes free, and the open needs", "free space");
+
+        assertThat(Directories.list(state)).isEqualTo(before);
     }
 
     @Test

@@ -6,11 +6,13 @@ import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.placement.PlacementConfig;
 import io.flotilla.sim.Stage;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -18,12 +20,15 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** Four simulated hosts, each with {@link Notes} in a shared store on real files. */
 final class SharedStage implements AutoCloseable {
     static final Duration TIMEOUT = Duration.ofMinutes(2);
     static final List<String> HOSTS = List.of("h1", "h2", "h3", "h4");
+    static final List<String> PLACED = HOSTS.subList(0, 3);
+    static final int LARGE_ROWS = 5;
 
     final Stage stage;
     /** The hosts that use another factory than that of their shared store. */
@@ -33,9 +38,14 @@ final class SharedStage implements AutoCloseable {
     private final Map<String, CuttableStore> stores = new TreeMap<>();
 
     SharedStage(Path root, long seed) {
+        this(root, seed, false);
+    }
+
+    /** @param placed whether placement runs; see {@link #place} */
+    SharedStage(Path root, long seed, boolean placed) {
         this.root = root;
         this.stage = new Stage(HOSTS.size(), seed, EngineConfig.DEFAULT);
-        stage.configure((id, config) -> config.resolver(group -> factory(id)));
+        stage.configure((id, config) -> config.resolver(group -> factory(id)).placement(placed));
         HOSTS.forEach(stage::start);
     }
 
@@ -58,6 +68,45 @@ final class SharedStage implements AutoCloseable {
         HOSTS.subList(0, hosts).forEach(id -> members.put(members.size() + 1L, id));
         members.forEach(
                 (replica, id) -> host(id).startReplica(GroupConfig.founding(group, replica, members), factory(id)));
+    }
+
+    /** Puts the groups from 1 on h1 to h3, with {@code replaceAfter} at 10 s, and compacts {@link #largeRow}s of each. */
+    void place(int groups) {
+        Map<String, PlacementConfig.Host> entries = new TreeMap<>();
+        for (String id : PLACED) {
+            host(id).placement().bootstrap(PLACED);
+            entries.put(id, new PlacementConfig.Host("", "", false));
+        }
+        PlacementConfig config = PlacementConfig.ofRegistry(PLACED.size(), entries);
+        await(host("h1")
+                .placement()
+                .update(config.withBalancing(config.balancing().withReplaceAfter(Duration.ofSeconds(10))), TIMEOUT));
+        for (long group = 1; group <= groups; group++) {
+            await(host("h1").groups().create(group, TIMEOUT));
+            for (int row = 0; row < LARGE_ROWS; row++) {
+                write("h1", group, "a" + row + "=" + largeRow(group, row));
+            }
+        }
+        LongStream.rangeClosed(1, groups).forEach(group -> PLACED.forEach(id -> awaitCompaction(id, group)));
+    }
+
+    /** A value that fills a block of a table, and does not compress. */
+    static String largeRow(long group, int row) {
+        return Base64.getEncoder().withoutPadding().encodeToString(Replica.noise(group * LARGE_ROWS + row, 5_000));
+    }
+
+    /** Restarts a host with a flipped bit in a block that only this group reads. */
+    void restartWithFlip(String id, long group) throws IOException {
+        SharedDatabase database = store(id).database();
+        database.flush();
+        kill(id);
+        assertThat(FileKind.flipInTables(database.directory, Notes.bytes(largeRow(group, LARGE_ROWS / 2))))
+                .isTrue();
+        start(id);
+    }
+
+    List<String> problems(String id) {
+        return host(id).health().problems();
     }
 
     void write(String id, long group, String command) {

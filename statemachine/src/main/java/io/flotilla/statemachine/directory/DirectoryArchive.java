@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -93,9 +94,24 @@ public final class DirectoryArchive {
 
     static void requireMagic(byte[] start) throws IOException {
         if (!Arrays.equals(start, MAGIC)) {
-            throw new IOException("the snapshot holds no directory; a state machine of another type has written it."
-                    + " A group needs the same kind of store on all its hosts");
+            throw otherType();
         }
+    }
+
+    static IOException otherType() {
+        return new IOException("the snapshot holds no directory; a state machine of another type has written it."
+                + " A group needs the same kind of store on all its hosts");
+    }
+
+    /** Reads the start of a stream, and returns the name of its first entry; empty unless it is an archive. */
+    public static String firstName(InputStream in) throws IOException {
+        int headBytes = MAGIC.length + Byte.BYTES + Short.BYTES;
+        byte[] head = in.readNBytes(headBytes);
+        if (head.length < headBytes || !Arrays.equals(head, 0, MAGIC.length, MAGIC, 0, MAGIC.length)) {
+            return "";
+        }
+        short length = ByteBuffer.wrap(head).order(ByteOrder.LITTLE_ENDIAN).getShort(headBytes - Short.BYTES);
+        return new String(in.readNBytes(Short.toUnsignedInt(length)), UTF_8);
     }
 
     /** Refuses a name that could lead out of the directory, or that not every host would read alike. */

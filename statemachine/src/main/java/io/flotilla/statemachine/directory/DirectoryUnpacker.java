@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DirectoryUnpacker extends OutputStream {
     /** The bytes between syncs. Syncing a large file at once would delay the syncs of the host's log. */
-    private static final int SYNC_BYTES = 4 << 20;
+    static final int SYNC_BYTES = 4 << 20;
 
     /** The next item of the stream. */
     private enum Expected {

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  *   CURRENT              the name of the live generation, and a line feed
  *   GENERATION/state/    what the state machine opens
  *   GENERATION/header    the snapshot's header, if the generation was received from a peer
+ *   GENERATION/rows      a shared store's snapshot, until it is loaded into the state
  *   checkpoint-N/        a checkpoint that is being sent or exported
  * </pre>
  *
@@ -36,6 +37,7 @@ public final class ReplicaDirectory implements StateHome {
     private static final String POINTER = "CURRENT";
     private static final String OWNER = "OWNER";
     private static final String DAMAGED = "DAMAGED";
+    private static final String BALLAST = "BALLAST";
     private static final String NEW = ".new";
     private static final String FIRST_GENERATION = "initial";
     private static final Pattern NAME = Pattern.compile("[a-z0-9][a-z0-9-]{0,200}");
@@ -55,7 +57,7 @@ public final class ReplicaDirectory implements StateHome {
         this.path = path;
     }
 
-    /** The directory of the {@link SharedStore} in that root. It has the same layout, with one generation. */
+    /** The directory of the {@link SharedStore} in that root. It has the same layout. */
     public static ReplicaDirectory ofSharedStore(Path root) {
         return new ReplicaDirectory(root.resolve(SHARED_STORE));
     }
@@ -116,6 +118,17 @@ public final class ReplicaDirectory implements StateHome {
     public void markDamaged(String finding) throws IOException {
         replaceLine(DAMAGED, finding.substring(0, Math.min(finding.length(), MAX_LINE_BYTES - 1)));
         Directories.sync(path);
+    }
+
+    /** Durable when it returns. */
+    public void clearDamageMark() throws IOException {
+        Files.deleteIfExists(path.resolve(DAMAGED));
+        Directories.sync(path);
+    }
+
+    /** The file in which a shared store keeps space for a full disk. */
+    public Path ballast() {
+        return path.resolve(BALLAST);
     }
 
     /** Whether the directory exists, and has a generation. */
@@ -208,10 +221,8 @@ public final class ReplicaDirectory implements StateHome {
     public void deleteLeftovers() throws IOException {
         String live = live();
         for (Path entry : Directories.list(path)) {
-            if (live != null
-                    && !entry.equals(generation(live))
-                    && !entry.equals(path.resolve(POINTER))
-                    && !entry.equals(path.resolve(OWNER))) {
+            String name = String.valueOf(entry.getFileName());
+            if (live != null && !List.of(live, POINTER, OWNER, DAMAGED, BALLAST).contains(name)) {
                 Directories.delete(entry);
             }
         }

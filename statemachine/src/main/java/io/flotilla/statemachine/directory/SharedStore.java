@@ -14,9 +14,16 @@ public interface SharedStore {
 
     StateHome homeOf(long groupId, long replicaId);
 
-    /** The damage that the store has found, with the remedy; null if there is none. The mark is never cleared. */
+    /** The damage that the store has found, with the next step; null if there is none. Only an open clears it. */
     @Nullable
     String damage();
+
+    /**
+     * Why the store can take no new replica, with the remedy; null if it can, or only lacks space. Meanwhile, none of
+     * its replicas is rebuilt or replaced, and they hand over their leaderships.
+     */
+    @Nullable
+    String refusal();
 
     /** The other lines for the host's health, each with its remedy. */
     List<String> problems();

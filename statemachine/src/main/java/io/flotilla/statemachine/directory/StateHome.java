@@ -29,11 +29,11 @@ public interface StateHome {
     /** Deletes the replica's state. Durable on return. The state machine must be closed. */
     void delete() throws IOException;
 
-    /** Reads the start of a snapshot's state, and throws if another kind of store has written the snapshot. */
+    /** Reads the start of a snapshot's state, and throws if this store cannot install its kind. */
     void requireOwnSnapshot(InputStream state) throws IOException;
 
-    /** The damage that affects all replicas in the same store; null if none is known. Does not block. */
-    default @Nullable String storeDamage() {
+    /** See {@link SharedStore#refusal}. Does not block. */
+    default @Nullable String storeRefusal() {
         return null;
     }
 }

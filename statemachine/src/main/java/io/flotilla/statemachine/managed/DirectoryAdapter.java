@@ -9,6 +9,7 @@ import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.directory.Checkpoint;
 import io.flotilla.statemachine.directory.DirectoryArchive;
 import io.flotilla.statemachine.directory.ReplicaDirectory;
+import io.flotilla.statemachine.directory.RowLoader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -56,6 +57,11 @@ final class DirectoryAdapter implements OnDiskStateMachine<Checkpoint> {
 
     void verify(StopSignal stop) throws Exception {
         machine.verify(stop);
+    }
+
+    @Nullable
+    RowLoader rowLoader() {
+        return machine instanceof RowLoader loader ? loader : null;
     }
 
     List<String> warnings() {

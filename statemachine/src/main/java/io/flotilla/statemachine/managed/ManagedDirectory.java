@@ -10,8 +10,9 @@ import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.TimedStateMachine;
 import io.flotilla.statemachine.directory.Checkpoint;
-import io.flotilla.statemachine.directory.DirectoryUnpacker;
+import io.flotilla.statemachine.directory.GenerationWriter;
 import io.flotilla.statemachine.directory.ReplicaDirectory;
+import io.flotilla.statemachine.directory.RowLoader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -69,6 +70,11 @@ public final class ManagedDirectory implements ManagedStateMachine, ManagedStora
     @Override
     public void verify(StopSignal stop) throws Exception {
         instance.adapter.verify(stop);
+    }
+
+    @Override
+    public @Nullable RowLoader rowLoader() {
+        return instance.adapter.rowLoader();
     }
 
     @Override
@@ -170,13 +176,17 @@ public final class ManagedDirectory implements ManagedStateMachine, ManagedStora
     /** Returns the name of a new, durable generation. */
     private String unpack(InputStream in, StopSignal stop) throws Exception {
         String generation = directory.newName("restored");
-        try (DirectoryUnpacker unpacker = new DirectoryUnpacker(directory.createGeneration(generation))) {
-            byte[] buffer = new byte[BUFFER_BYTES];
-            for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
-                stop.throwIfStopped();
-                unpacker.write(buffer, 0, count);
+        try {
+            directory.createGeneration(generation);
+            try (GenerationWriter writer = new GenerationWriter(directory, generation, rowLoader() != null, () -> {})) {
+                byte[] buffer = new byte[BUFFER_BYTES];
+                for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
+                    stop.throwIfStopped();
+                    writer.write(buffer, 0, count);
+                }
+                writer.finish();
             }
-            unpacker.finish();
+            GenerationWriter.loadRows(directory, generation, rowLoader(), stop);
             return generation;
         } catch (Throwable e) {
             try {

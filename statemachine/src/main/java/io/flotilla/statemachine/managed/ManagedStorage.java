@@ -3,6 +3,7 @@ package io.flotilla.statemachine.managed;
 import io.flotilla.statemachine.DirectoryStateMachine;
 import io.flotilla.statemachine.ReserveUse;
 import io.flotilla.statemachine.StopSignal;
+import io.flotilla.statemachine.directory.RowLoader;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,16 @@ public interface ManagedStorage {
 
     /** See {@link DirectoryStateMachine#verify}. Call it after the opening, before another thread has the machine. */
     default void verify(StopSignal stop) throws Exception {}
+
+    /** Why the opened state is known to be unreadable; null if it is not. Threading as for {@link #verify}. */
+    default @Nullable String knownDamage() {
+        return null;
+    }
+
+    /** Null unless this is a directory state machine that installs the snapshots of a shared store. Thread safe. */
+    default @Nullable RowLoader rowLoader() {
+        return null;
+    }
 
     /** See {@link DirectoryStateMachine#warnings}. Threading as for {@link #verify}. */
     default List<String> warnings() {

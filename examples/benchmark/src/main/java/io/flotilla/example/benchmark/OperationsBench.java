@@ -80,7 +80,8 @@ public final class OperationsBench {
                 .put("writes_per_s", options.writesPerSecond);
         Benchmark.putEnvironment(line);
         System.out.println(line);
-        try (OperationsCluster hosts = new OperationsCluster(options.directory, options.groups, options.rows > 0)) {
+        var setup = options.rows > 0 ? OperationsHost.Setup.SHARED : OperationsHost.Setup.IN_MEMORY;
+        try (OperationsCluster hosts = new OperationsCluster(options.directory, options.groups, setup)) {
             List.of(1, 2, 3, 4).forEach(hosts::start);
             List<String> seeds = List.of(hosts.address(1), hosts.address(2), hosts.address(3));
             try (ClusterClient client = ClusterClient.open(ClientConfig.builder(Cluster.DEPLOYMENT, seeds, Wiring.tcp())

@@ -26,26 +26,28 @@ final class OperationsCluster implements AutoCloseable {
 
     private final Path directory;
     private final int groups;
-    private final boolean shared;
+    private final OperationsHost.Setup setup;
     private final List<Integer> ports;
     private final SortedMap<Integer, Process> running = new TreeMap<>();
     /** The CPU time of the processes that have ended. */
     private long endedNanos;
 
-    OperationsCluster(Path directory, int groups, boolean shared) throws IOException {
-        this.shared = shared;
+    OperationsCluster(Path directory, int groups, OperationsHost.Setup setup) throws IOException {
+        this.setup = setup;
         this.directory = directory;
         this.groups = groups;
         this.ports = Ports.free(HOSTS);
         Directories.makeEmpty(directory);
     }
 
+    /** RocksDB's directory of that host's shared store, until a repair. */
+    Path stateDirectory(int host) {
+        return directory.resolve("data/h" + host + "/state/all-groups/initial/state");
+    }
+
     /** The size of that host's shared store. */
     long stateBytes(int host) {
-        File[] files = directory
-                .resolve("data/h" + host + "/state/all-groups/initial/state")
-                .toFile()
-                .listFiles();
+        File[] files = stateDirectory(host).toFile().listFiles();
         return Stream.of(Objects.requireNonNull(files)).mapToLong(File::length).sum();
     }
 
@@ -61,7 +63,7 @@ final class OperationsCluster implements AutoCloseable {
                         Stream.of("-Xms512m", "-Xmx512m", "-XX:+ExitOnOutOfMemoryError"))
                 .toArray(String[]::new);
         ChildJvm jvm = ChildJvm.of(OperationsHost.class, flags)
-                .with(host, directory.resolve("data/h" + host), groups, shared)
+                .with(host, directory.resolve("data/h" + host), groups, setup)
                 .with(ports.toArray())
                 .logErrorsTo(directory.resolve("h" + host + ".log"));
         jvm.builder().environment().putIfAbsent("LOG", "info");

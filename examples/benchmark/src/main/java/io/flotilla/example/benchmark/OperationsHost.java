@@ -10,6 +10,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.StateHash;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.model.MemberSpec;
+import io.flotilla.placement.PlacementConfig;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
 import io.flotilla.statemachine.SnapshotFile;
@@ -52,6 +53,13 @@ public final class OperationsHost {
 
     private static final int ROW_BYTES = 1_000;
 
+    /** Where the states are, and whether placement runs. */
+    enum Setup {
+        IN_MEMORY,
+        SHARED,
+        SHARED_AND_PLACED
+    }
+
     /** @param first the first failure; empty if there is none */
     record Failures(long count, String first) {
         static final Failures NONE = new Failures(0, "");
@@ -86,10 +94,10 @@ public final class OperationsHost {
     private final Queue<String> lostPeers = new ConcurrentLinkedQueue<>();
     private List<CompletableFuture<?>> calls = List.of();
 
-    private OperationsHost(int number, Path directory, int groupCount, boolean shared, List<String> ports) {
+    private OperationsHost(int number, Path directory, int groupCount, Setup setup, List<String> ports) {
         this.id = "h" + number;
         this.groupCount = groupCount;
-        this.factory = shared
+        this.factory = setup != Setup.IN_MEMORY
                 ? RowMachine.sharedStore(directory.resolve("state"))
                         .factory((group, replica) -> new RowMachine(new CountingMachine()))
                 : StateMachineFactory.inMemory((group, replica) -> new Counter());
@@ -104,6 +112,7 @@ public final class OperationsHost {
                         .addresses(original)
                         .clients(ClientAccess.writers(ClientAccess.ANY_CLIENT))
                         .resolver(group -> factory)
+                        .placement(setup == Setup.SHARED_AND_PLACED)
                         .listener(new HostListener() {
                             @Override
                             public void onDisconnected(String hostId, String reason) {
@@ -111,18 +120,21 @@ public final class OperationsHost {
                             }
                         })
                         .build());
+        if (setup == Setup.SHARED_AND_PLACED) {
+            host.placement().bootstrap(FIRST_HOSTS);
+        }
     }
 
     /**
-     * The arguments are its number from 1, its directory, the number of groups, whether they share a database, and the
-     * ports of all hosts.
+     * The arguments are its number from 1, its directory, the number of groups, the {@link Setup}, and the ports of all
+     * hosts.
      */
     public static void main(String[] arguments) throws IOException, InterruptedException {
         OperationsHost process = new OperationsHost(
                 Integer.parseInt(arguments[0]),
                 Path.of(arguments[1]),
                 Integer.parseInt(arguments[2]),
-                Boolean.parseBoolean(arguments[3]),
+                Setup.valueOf(arguments[3]),
                 List.of(arguments).subList(4, arguments.length));
         try (NodeHost host = process.host) {
             if (!host.groups().startAllAsync(group -> process.factory).join().isEmpty()) {
@@ -144,6 +156,17 @@ public final class OperationsHost {
             case "led" -> {
                 return new Report(failures, List.of(), 0, 0, ledCount());
             }
+            case "place" -> failures = place();
+            case "problems" -> {
+                List<String> problems = host.health().problems();
+                failures = new Failures(problems.size(), String.join("\n", problems));
+            }
+            case "replaced" ->
+                failures = new Failures(
+                        host.info().groups().stream()
+                                .filter(group -> group.replicaId() > FIRST_HOSTS.size())
+                                .count(),
+                        "");
             case "learners" -> failures = awaitLearners();
             case "join" -> failures = Failures.of(calls);
             case "drain" -> {
@@ -187,10 +210,20 @@ public final class OperationsHost {
                 yield group -> groups.reconfigure(group, target, TIMEOUT);
             }
             case "rebuild" -> group -> groups.rebuild(group, TIMEOUT);
+            case "scan" -> group -> host.read(group, RowMachine.SCAN, TIMEOUT);
             case "ready" -> group -> groups.ready(group, TIMEOUT);
             case "destroy" -> group -> groups.destroy(group, TIMEOUT);
             default -> throw new IllegalArgumentException("unknown request " + words);
         };
+    }
+
+    /** Lets placement replace a failed or damaged replica after 10 s. */
+    private Failures place() {
+        Map<String, PlacementConfig.Host> hosts = new TreeMap<>();
+        FIRST_HOSTS.forEach(member -> hosts.put(member, new PlacementConfig.Host("", "", false)));
+        PlacementConfig config = PlacementConfig.of(1, groupCount, FIRST_HOSTS.size(), hosts);
+        var balancing = config.balancing().withReplaceAfter(Duration.ofSeconds(10));
+        return Failures.of(List.of(host.placement().update(config.withBalancing(balancing), TIMEOUT)));
     }
 
     /** Waits until every group has a learner, or its call has ended. Such a call counts as failed. */

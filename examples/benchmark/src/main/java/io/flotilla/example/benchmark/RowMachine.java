@@ -13,6 +13,9 @@ import java.util.SplittableRandom;
 
 /** Stores each command in RocksDB, under one of 4,096 scattered keys. A command from {@link #fill} adds many rows. */
 final class RowMachine implements RocksDbStateMachine {
+    /** The query that reads every row. */
+    static final String SCAN = "scan";
+
     private static final int KEY_BITS = 12;
     private static final long BYTES_PER_GROUP = 256 << 10;
     private static final long MIN_MEMORY_BYTES = 64 << 20;
@@ -64,6 +67,9 @@ final class RowMachine implements RocksDbStateMachine {
 
     @Override
     public Object lookup(Object query, ReadView store) {
+        if (SCAN.equals(query)) {
+            store.scan(new byte[0], null, (key, value) -> true);
+        }
         return counter.count();
     }
 }

@@ -29,6 +29,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** An operator's work on servers whose groups share a store. */
 @Tag("long")
@@ -141,22 +143,13 @@ class SharedServerTest {
         }
     }
 
-    @Test
-    void restoredServerStartsAfterAStartWithTheWrongKindOfStore() {
-        Path backup = backup(false);
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void backupIsRestoredIntoTheOtherKindOfStore(boolean wasShared) {
+        Path backup = backup(wasShared);
         try (Cluster next = new Cluster("new", "a")) {
             StoppedServer.restore(next.settings("a"), backup, line -> {});
-            next.start("a", true);
-            await().atMost(TIMEOUT)
-                    .until(() -> next.server("a")
-                            .host()
-                            .health()
-                            .problems()
-                            .toString()
-                            .contains("same kind of store"));
-            next.stop("a");
-
-            next.startAll(false);
+            next.startAll(!wasShared);
             assertThat(next.write("a", 2, 0)).isEqualTo(2);
         }
     }

@@ -49,7 +49,8 @@ class ReleasedTaggedDataTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"81fb7912", "33cc8c10", "6927f259", "a7d10047", "eb7e2986", "d6df9380", "d68df7ef", "24791eb7"})
+    @ValueSource(
+            strings = {"81fb7912", "33cc8c10", "6927f259", "a7d10047", "eb7e2986", "d6df9380", "d68df7ef", "24791eb7"})
     void everyNodeHasEveryValueRevisionAndTtl(String release) throws Exception {
         JsonObject saved = unpack(release);
         try (ReleasedNodes nodes = ReleasedNodes.asRecorded(directory, NODES)) {
