@@ -6,7 +6,7 @@ import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.SplittableRandom;
 
-/** A file that keeps the space which a shared store needs to open, or to delete a group, on a full disk. Thread safe. */
+/** A file that keeps the space for the open of a shared store, or for a deletion, on a full disk. Thread safe. */
 final class Ballast {
     private static final long MAX_BYTES = 256 << 20;
     private static final int PIECE_BYTES = 64 << 10;

@@ -94,7 +94,7 @@ final class SharedDatabase extends OpenDatabase {
         this.share = memory.add(this);
     }
 
-    /** Runs a {@link Repair} first if the store is marked, or if the open meets damage. The caller is the first user. */
+    /** Runs a {@link Repair} first if the store is marked, or meets damage. The caller is the first user. */
     static SharedDatabase open(RocksDbStores stores, SharedFiles files) throws IOException {
         stores.requireDescriptors(files.state());
         if (!files.damage.isMarked()) {

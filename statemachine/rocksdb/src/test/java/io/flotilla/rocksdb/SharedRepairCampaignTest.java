@@ -57,7 +57,7 @@ class SharedRepairCampaignTest {
             Set<String> hit = new TreeSet<>();
             int first = random.nextInt(GROUPS);
             for (String id : PLACED) {
-                long group = 1 + (first + hit.size()) % GROUPS;
+                long group = 1L + (first + hit.size()) % GROUPS;
                 hit.add(id + "/" + group);
                 hosts.restartWithFlip(id, group);
                 assertThatThrownBy(() -> hosts.read(id, group)).isInstanceOf(CompletionException.class);

@@ -70,7 +70,7 @@ final class SharedStage implements AutoCloseable {
                 (replica, id) -> host(id).startReplica(GroupConfig.founding(group, replica, members), factory(id)));
     }
 
-    /** Puts the groups from 1 on h1 to h3, with {@code replaceAfter} at 10 s, and compacts {@link #largeRow}s of each. */
+    /** Puts groups with {@link #largeRow}s and compacted logs on h1 to h3, with {@code replaceAfter} at 10 s. */
     void place(int groups) {
         Map<String, PlacementConfig.Host> entries = new TreeMap<>();
         for (String id : PLACED) {
