@@ -8,6 +8,7 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -169,7 +170,12 @@ public final class Benchmark {
         line.put("jdk", System.getProperty("java.vendor") + " " + System.getProperty("java.version"))
                 .put("cores", Runtime.getRuntime().availableProcessors())
                 .put("cpu", cpuModel())
-                .put("os", System.getProperty("os.name") + " " + System.getProperty("os.version"));
+                .put("os", System.getProperty("os.name") + " " + System.getProperty("os.version"))
+                .put(
+                        "jvm_flags",
+                        ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+                                .filter(flag -> flag.startsWith("-X"))
+                                .collect(Collectors.joining(" ")));
     }
 
     private static String cpuModel() {

@@ -8,14 +8,12 @@ import io.flotilla.example.infrastructure.Directories;
 import io.flotilla.example.infrastructure.Flags;
 import io.flotilla.example.infrastructure.Ports;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToLongFunction;
-import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -26,6 +24,7 @@ import picocli.CommandLine.Option;
 @Command(name = "benchmark.sh busy", sortOptions = false, showDefaultValues = true)
 public final class BusyBench {
     private static final int MAX_WAIT_SECONDS = 600;
+    private static final long POLL_MS = 50;
 
     @Option(names = "--groups", description = "Groups, each with three replicas and one outstanding write.")
     private int groups = 2_000;
@@ -77,7 +76,8 @@ public final class BusyBench {
         JsonLine line = new JsonLine()
                 .put("workload", "busy")
                 .put("groups", bench.groups)
-                .put("machine", bench.machine);
+                .put("machine", bench.machine)
+                .put("host_flags", String.join(" ", bench.hostFlags()));
         Directories.makeEmpty(bench.directory);
         try {
             bench.start(line);
@@ -110,6 +110,7 @@ public final class BusyBench {
                 && !ask(hosts, BusyHost.SPREAD).stream()
                         .allMatch(report -> report.ready() && report.misplaced() == 0)) {
             pause(startNs, "the leaders are not spread");
+            Thread.sleep(1_000); // each request starts transfers
         }
         line.put("start_s", secondsSince(startNs));
     }
@@ -131,15 +132,12 @@ public final class BusyBench {
                 .put(starts ? "peak_rss_mb" : "peak_rss_with_restart_mb", peakResidentKb / 1024);
     }
 
-    /** The host gets a heap of 512 MB, or 2 GB for over 50,000 groups, and this JVM's -XX flags. */
+    private String[] hostFlags() {
+        return MeasuredJvm.withHeap(groups > 50_000 ? "2g" : "512m");
+    }
+
     private Process launch(int number) throws IOException {
-        String heap = groups > 50_000 ? "2g" : "512m";
-        String[] flags = Stream.concat(
-                        ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-                                .filter(flag -> flag.startsWith("-XX:")),
-                        Stream.of("-Xms" + heap, "-Xmx" + heap, "-XX:+ExitOnOutOfMemoryError"))
-                .toArray(String[]::new);
-        ChildJvm jvm = ChildJvm.of(BusyHost.class, flags)
+        ChildJvm jvm = ChildJvm.of(BusyHost.class, hostFlags())
                 .with(number, directory.resolve(Cluster.hostId(number)), groups, machine)
                 .with(ports.toArray());
         jvm.builder().redirectError(ProcessBuilder.Redirect.INHERIT);
@@ -235,7 +233,7 @@ public final class BusyBench {
         if (secondsSince(startNs) > MAX_WAIT_SECONDS) {
             throw new IllegalStateException(problem + " within " + MAX_WAIT_SECONDS + " s");
         }
-        Thread.sleep(1_000);
+        Thread.sleep(POLL_MS);
     }
 
     private static double secondsSince(long startNs) {

@@ -59,8 +59,11 @@ public final class DamageBench {
     }
 
     private void run() throws IOException, InterruptedException, RocksDBException {
-        JsonLine line =
-                new JsonLine().put("workload", "damage").put("groups", groups).put("writes_per_s", writesPerSecond);
+        JsonLine line = new JsonLine()
+                .put("workload", "damage")
+                .put("groups", groups)
+                .put("writes_per_s", writesPerSecond)
+                .put("host_flags", String.join(" ", MeasuredJvm.withHeap(OperationsCluster.HEAP)));
         Benchmark.putEnvironment(line);
         try (OperationsCluster hosts =
                 new OperationsCluster(directory, groups, OperationsHost.Setup.SHARED_AND_PLACED)) {

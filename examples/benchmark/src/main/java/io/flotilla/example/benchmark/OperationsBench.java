@@ -77,7 +77,8 @@ public final class OperationsBench {
         JsonLine line = new JsonLine()
                 .put("workload", "operations")
                 .put("groups", options.groups)
-                .put("writes_per_s", options.writesPerSecond);
+                .put("writes_per_s", options.writesPerSecond)
+                .put("host_flags", String.join(" ", MeasuredJvm.withHeap(OperationsCluster.HEAP)));
         Benchmark.putEnvironment(line);
         System.out.println(line);
         var setup = options.rows > 0 ? OperationsHost.Setup.SHARED : OperationsHost.Setup.IN_MEMORY;

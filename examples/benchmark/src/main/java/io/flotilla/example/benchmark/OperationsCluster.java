@@ -10,7 +10,6 @@ import io.flotilla.example.infrastructure.Ports;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,6 +21,8 @@ import java.util.stream.Stream;
 
 /** The {@link OperationsHost} processes h1 to h5. Their logs stay in the directory. Not thread safe. */
 final class OperationsCluster implements AutoCloseable {
+    static final String HEAP = "512m";
+
     private static final int HOSTS = 5;
 
     private final Path directory;
@@ -55,14 +56,9 @@ final class OperationsCluster implements AutoCloseable {
         return "127.0.0.1:" + ports.get(host - 1);
     }
 
-    /** Returns once the host has opened its replicas. It gets a heap of 512 MB, and this JVM's -XX flags. */
+    /** Returns once the host has opened its replicas. */
     void start(int host) {
-        String[] flags = Stream.concat(
-                        ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-                                .filter(flag -> flag.startsWith("-XX:")),
-                        Stream.of("-Xms512m", "-Xmx512m", "-XX:+ExitOnOutOfMemoryError"))
-                .toArray(String[]::new);
-        ChildJvm jvm = ChildJvm.of(OperationsHost.class, flags)
+        ChildJvm jvm = ChildJvm.of(OperationsHost.class, MeasuredJvm.withHeap(HEAP))
                 .with(host, directory.resolve("data/h" + host), groups, setup)
                 .with(ports.toArray())
                 .logErrorsTo(directory.resolve("h" + host + ".log"));

@@ -44,7 +44,9 @@ public final class ServiceBench {
         Path directory = Path.of("examples/target/benchmark").toAbsolutePath();
         for (String workload : chosen) {
             Directories.makeEmpty(directory);
-            JsonLine line = new JsonLine().put("workload", workload);
+            JsonLine line = new JsonLine()
+                    .put("workload", workload)
+                    .put("host_flags", String.join(" ", MeasuredJvm.withHeap("512m")));
             int groups = workload.equals("status") ? STATUS_GROUPS : 1;
             try (ServiceCluster cluster = new ServiceCluster(directory, groups, workload.equals("process"))) {
                 cluster.start();

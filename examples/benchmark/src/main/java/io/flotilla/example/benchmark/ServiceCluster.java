@@ -49,7 +49,7 @@ final class ServiceCluster implements AutoCloseable {
                         List.of("tls.ca = ca.pem", "tls.certificate = " + id + ".pem", "tls.key = " + id + ".key"));
             }
             Files.write(directory.resolve(id + ".conf"), lines);
-            ChildJvm server = ChildJvm.of(ServiceServer.class, "-Xmx512m", "-XX:+ExitOnOutOfMemoryError")
+            ChildJvm server = ChildJvm.of(ServiceServer.class, MeasuredJvm.withHeap("512m"))
                     .with(directory.resolve(id + ".conf"), groups);
             // Linux shares the CPU between sessions, so thousands of clients' threads do not starve the server.
             server.builder().inheritIO().command().add(0, "setsid");
@@ -76,7 +76,10 @@ final class ServiceCluster implements AutoCloseable {
 
     /** Runs a program to its end, and returns its output. Throws if it fails. */
     static String run(Class<?> main, String heap, Object... arguments) throws IOException, InterruptedException {
-        Process process = ChildJvm.of(main, "-Xmx" + heap, "-XX:+ExitOnOutOfMemoryError")
+        Process process = ChildJvm.of(
+                        main,
+                        MeasuredJvm.flags("-Xmx" + heap, "-XX:+ExitOnOutOfMemoryError")
+                                .toArray(String[]::new))
                 .with(arguments)
                 .start();
         String output = new String(process.getInputStream().readAllBytes(), UTF_8).strip();

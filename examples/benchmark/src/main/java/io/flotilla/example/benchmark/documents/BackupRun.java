@@ -2,6 +2,7 @@ package io.flotilla.example.benchmark.documents;
 
 import io.flotilla.ClusterClient;
 import io.flotilla.cli.Flotilla;
+import io.flotilla.example.benchmark.MeasuredJvm;
 import io.flotilla.example.documents.DocumentsClient;
 import io.flotilla.example.documents.DocumentsServer;
 import io.flotilla.example.infrastructure.ChildJvm;
@@ -31,7 +32,8 @@ final class BackupRun {
     private BackupRun() {}
 
     static String measure(Path directory) throws IOException {
-        try (var servers = new Servers("documents", DocumentsServer.class, directory, 3);
+        try (var servers = new Servers("documents", DocumentsServer.class, directory, 3)
+                        .withJvmFlags(MeasuredJvm.flags("-Xmx256m"));
                 var client = servers.connect()) {
             for (String id : Servers.INITIAL) {
                 servers.start(id);

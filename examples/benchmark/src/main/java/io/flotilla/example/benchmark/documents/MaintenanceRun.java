@@ -3,6 +3,7 @@ package io.flotilla.example.benchmark.documents;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.ClusterClient;
+import io.flotilla.example.benchmark.MeasuredJvm;
 import io.flotilla.example.documents.ShardedDocuments;
 import io.flotilla.example.infrastructure.Ports;
 import io.flotilla.example.infrastructure.Servers;
@@ -81,7 +82,8 @@ final class MaintenanceRun {
 
     /** Three servers serve, back up, are killed, and serve again. */
     static String limit(Path directory) throws IOException {
-        try (var servers = new Servers("documents", ShardedDocuments.class, directory, 3);
+        try (var servers = new Servers("documents", ShardedDocuments.class, directory, 3)
+                        .withJvmFlags(MeasuredJvm.flags("-Xmx256m"));
                 var client = servers.connect()) {
             startAll(servers);
             Shards shards = Shards.of(client);

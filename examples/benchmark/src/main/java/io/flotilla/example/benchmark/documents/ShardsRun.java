@@ -3,6 +3,7 @@ package io.flotilla.example.benchmark.documents;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.ClusterClient;
+import io.flotilla.example.benchmark.MeasuredJvm;
 import io.flotilla.example.documents.DocumentsServer;
 import io.flotilla.example.documents.ShardedDocuments;
 import io.flotilla.example.infrastructure.Hosts;
@@ -98,7 +99,7 @@ final class ShardsRun {
     }
 
     private static Servers started(Class<?> main, Path directory) throws IOException {
-        Servers servers = new Servers("documents", main, directory, 3);
+        Servers servers = new Servers("documents", main, directory, 3).withJvmFlags(MeasuredJvm.flags("-Xmx256m"));
         for (String id : Servers.INITIAL) {
             servers.start(id);
         }

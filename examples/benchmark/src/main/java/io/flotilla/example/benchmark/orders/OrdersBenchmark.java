@@ -8,6 +8,7 @@ import static io.flotilla.example.benchmark.orders.Load.describe;
 import static io.flotilla.example.benchmark.orders.Load.within;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.flotilla.example.benchmark.MeasuredJvm;
 import io.flotilla.example.infrastructure.Servers;
 import io.flotilla.shards.ShardStatus;
 import java.io.IOException;
@@ -47,7 +48,8 @@ public final class OrdersBenchmark {
         }
         for (String workload : chosen) {
             Class<?> server = workload.equals("json") ? CodecServer.class : BenchmarkServer.class;
-            try (var servers = new Servers("orders", server, Path.of(args[0], workload), 3)) {
+            try (var servers = new Servers("orders", server, Path.of(args[0], workload), 3)
+                    .withJvmFlags(MeasuredJvm.flags("-Xmx256m"))) {
                 for (String id : Servers.INITIAL) {
                     servers.start(id);
                 }
