@@ -7,6 +7,9 @@ import io.flotilla.FlotillaException;
  * member that its group needs for a quorum goes first. The
  * chunks of incoming transfers take a quarter of {@link EngineConfig#maxBytesInMemory}, from 4 to 64 MiB.
  *
+ * <p>While both counts equal their defaults, up to 64 transfers of at most 256 KiB do not count, and may take as much
+ * memory again, up to 16 MiB. A slow link gets fewer of them. Their restores still count.
+ *
  * @param sent the maximum number of concurrent outgoing transfers, 1 to 64; others queue
  * @param taken the maximum number of concurrent incoming transfers, and of state machines concurrently recovering from
  *     them, 1 to 64; a restore that is slow or hangs does not count

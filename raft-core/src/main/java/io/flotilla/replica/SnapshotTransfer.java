@@ -2,6 +2,8 @@ package io.flotilla.replica;
 
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.snapshot.OutgoingSnapshot;
+import io.flotilla.snapshot.SnapshotSlots;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -177,9 +179,8 @@ public final class SnapshotTransfer {
         }
         boolean advances = !begins && requestedOffset > offset;
         long nowNs = services.nowNs();
-        if (advances
-                ? !services.outgoingSlots().take(this, host, isNeeded(), nowNs)
-                : !services.outgoingSlots().admits(this, host, isNeeded(), nowNs)) {
+        SnapshotSlots slots = slotsFor(requested);
+        if (advances ? !slots.take(this, host, isNeeded(), nowNs) : !slots.admits(this, host, isNeeded(), nowNs)) {
             if (offset <= 0 && requestedOffset < requested.length() / 2) {
                 supplier.onLeaderBusy(); // the member loses little if it starts again elsewhere
             }
@@ -199,11 +200,15 @@ public final class SnapshotTransfer {
         return true;
     }
 
+    private SnapshotSlots slotsFor(SnapshotRecord record) {
+        return services.outgoingSlots().forLength(record.length());
+    }
+
     /** Called when the last chunk of {@code whole} is on its way. */
     public void onSent(SnapshotRecord whole) {
         if (whole.equals(snapshot)) {
             sent = true;
-            services.outgoingSlots().release(this);
+            slotsFor(whole).release(this);
             progressNs = services.nowNs() + whole.length() * VERIFY_NS_PER_BYTE;
         }
     }
@@ -260,7 +265,7 @@ public final class SnapshotTransfer {
     /** Gives up the slot and the file. */
     void closeFile() {
         if (file != null) {
-            services.outgoingSlots().release(this);
+            slotsFor(Objects.requireNonNull(snapshot)).release(this);
             services.closeSnapshot(file);
             file = null;
             snapshot = null;

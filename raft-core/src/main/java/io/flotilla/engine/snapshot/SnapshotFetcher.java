@@ -111,7 +111,7 @@ public final class SnapshotFetcher {
                 || (known != null && (known.isInFlight() || known.isBackingOff(offer, timers.nowNs())))) {
             return true;
         }
-        if (!takeSlot(replica, fromHost)) {
+        if (!transfers.hasMemoryFor(offer.length()) || !takeSlot(replica, offer, fromHost)) {
             if (known != null && !known.isFailing()) {
                 // Placement would take a long wait with an old failure for a blocked move.
                 replica.handle().publishSnapshotFailure(null);
@@ -256,7 +256,7 @@ public final class SnapshotFetcher {
         } else if (download.file.header() == null) {
             download.onProgress();
             replica.handle().publishSnapshotFailure(null);
-            if (takeSlot(replica, download.fromHost())) {
+            if (takeSlot(replica, download.offer(), download.fromHost())) {
                 continueTransfer(download);
             } else {
                 postpone(download, "another transfer has taken its slot");
@@ -285,7 +285,7 @@ public final class SnapshotFetcher {
         } else {
             byGroup.remove(offer.groupId());
             replica.handle().publishSnapshotFailure(null);
-            transfers.incoming().release(replica);
+            releaseSlot(download, true);
             SnapshotRecord record = new SnapshotRecord(
                     header.groupId(),
                     header.groupUid(),
@@ -314,7 +314,7 @@ public final class SnapshotFetcher {
     /** Lets other transfers go first. A busy sender is not a failure, so health and placement are not notified. */
     private void postpone(Download download, String why) {
         download.postpone(timers.nowNs());
-        transfers.incoming().release(download.replica);
+        releaseSlot(download, false);
         download.replica.overrideStatus("needs a snapshot; waiting for host " + download.fromHost() + ": " + why);
         if (!download.isFailing()) {
             download.replica.handle().publishSnapshotFailure(null);
@@ -327,7 +327,7 @@ public final class SnapshotFetcher {
         }
         Replica replica = download.replica;
         download.pause(damaged, timers.nowNs());
-        transfers.incoming().release(replica);
+        releaseSlot(download, false);
         replica.overrideStatus("needs a snapshot; retrying the transfer: " + why);
         replica.handle().publishSnapshotFailure("the snapshot cannot be fetched: " + why);
         log.warn(LOG, replica.groupId(), replica.key() + " snapshot transfer failed and will be retried: " + why);
@@ -350,7 +350,7 @@ public final class SnapshotFetcher {
         waiting.expire(timers.nowNs());
         for (Download download : new ArrayList<>(byGroup.values())) {
             if (download.isInFlight() && download.takeDiskProgress() && groups.contains(download.replica)) {
-                takeSlot(download.replica, download.fromHost());
+                takeSlot(download.replica, download.offer(), download.fromHost());
                 download.replica.offers().onStoring(download.offer().index());
             } else if (!download.isInFlight()
                     && (download.pausedForNs(timers.nowNs()) > MAX_PAUSE_NS || !isNeeded(download))) {
@@ -370,7 +370,7 @@ public final class SnapshotFetcher {
 
     private void discard(Download download) {
         if (byGroup.remove(download.offer().groupId(), download)) {
-            transfers.incoming().release(download.replica);
+            releaseSlot(download, false);
             download.replica.overrideStatus(null);
             download.replica.handle().publishSnapshotFailure(null);
         }
@@ -385,7 +385,13 @@ public final class SnapshotFetcher {
         byGroup.clear();
     }
 
-    private boolean takeSlot(Replica replica, String fromHost) {
-        return transfers.incoming().take(replica, fromHost, replica.offers().isNeeded(), timers.nowNs());
+    private boolean takeSlot(Replica replica, SnapshotOffer offer, String fromHost) {
+        return transfers
+                .incoming(offer.length())
+                .take(replica, fromHost, replica.offers().isNeeded(), timers.nowNs());
+    }
+
+    private void releaseSlot(Download download, boolean complete) {
+        transfers.incoming(download.offer().length()).finish(download.replica, complete, timers.nowNs());
     }
 }

@@ -59,8 +59,8 @@ public final class SnapshotResources {
         IoUtil.delete(scratch.toFile(), true);
         this.storage = storage;
         this.maxChunkBytes = maxChunkBytes;
-        this.outgoing = new SnapshotSlots(limits.sent());
-        this.incoming = new SnapshotSlots(limits.taken());
+        this.outgoing = SnapshotSlots.outgoing(limits);
+        this.incoming = SnapshotSlots.incoming(limits);
         this.quota = new TransferFileQuota(limits.sent(), smallFileBytes);
         this.rate = new SendRate(limits.bytesPerSecond());
         // One thread per incoming transfer, plus one so that chunks are still sent while the others verify received
@@ -91,8 +91,15 @@ public final class SnapshotResources {
         return quota;
     }
 
-    SnapshotSlots incoming() {
-        return incoming;
+    /** The slots for an incoming snapshot of this length. */
+    SnapshotSlots incoming(long bytes) {
+        return incoming.forLength(bytes);
+    }
+
+    /** Whether the chunks of one more such snapshot fit into memory. Only small ones can be too many for that. */
+    boolean hasMemoryFor(long bytes) {
+        SnapshotSlots slots = incoming(bytes);
+        return slots.equals(incoming) || slots.takenCount() * bytes < maxChunkBytes;
     }
 
     /** The bytes of chunks that one incoming transfer may have requested and not yet stored. */
