@@ -433,7 +433,8 @@ public interface Groups {
     /**
      * Transfers leadership to a voter. Can be called on any host. Completes when the target is the leader
      * (immediately if it already is), and otherwise fails with the reason. A target that is behind has one election
-     * timeout to catch up, during which the group keeps writing.
+     * timeout to catch up, during which the group keeps writing. A group of a sharded service also waits for its
+     * running event handlers, for half of {@code timeout} at most.
      */
     default CompletableFuture<@Nullable Void> transferLeadership(long groupId, long targetReplicaId, Duration timeout) {
         throw new UnsupportedOperationException();

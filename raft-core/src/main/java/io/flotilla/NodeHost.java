@@ -268,6 +268,9 @@ public final class NodeHost implements GroupCaller, AutoCloseable {
      * forwarded to it. Its replicas keep voting and serving. Until {@link #undrain} or a restart, the host is given no
      * leaderships and transfers away any that it wins.
      *
+     * <p>A group of a sharded service first waits for its running event handlers, for half of {@code timeout} at most.
+     * A drain that begins while another one waits keeps the limit of that one.
+     *
      * @return the ids of the groups in which no other voter has taken over before the timeout: this host still leads
      *     them, or has stepped down and knows no successor. Fails with {@link FlotillaException.Stopped} if
      *     {@link #close} was called before, or if the host stops before the drain ends, and with

@@ -34,6 +34,7 @@ import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.replica.Completions;
 import io.flotilla.report.GroupLog;
+import io.flotilla.request.LeaderCalls;
 import io.flotilla.request.Measurements;
 import io.flotilla.request.MessageLimits;
 import io.flotilla.request.OutOfMemoryExit;
@@ -263,7 +264,8 @@ public final class Engine {
                 addresses,
                 destroyed,
                 metrics,
-                new GroupLog(clock));
+                new GroupLog(clock),
+                new AtomicReference<>(LeaderCalls.NONE));
     }
 
     private void startAgents(EngineConfig config, boolean mayHost) {
@@ -535,6 +537,10 @@ public final class Engine {
         return failure != null ? failure : logWriter.fenceReason();
     }
 
+    public void setLeaderCalls(LeaderCalls calls) {
+        context.leaderCalls().set(calls);
+    }
+
     /** Whether this host should be given leaderships: a leader with a full or stalled store blocks its group. */
     public boolean acceptsLeaders() {
         return !workers.isDraining() && failure() == null && !isStoreBlocked();
@@ -645,6 +651,7 @@ public final class Engine {
         EngineShutdown shutdown =
                 new EngineShutdown(context, threads, ActiveReplicas.stoppedError("host " + identity.hostId()));
         shutdown.awaitStarts(starts);
+        setLeaderCalls(LeaderCalls.NONE); // a closing host can store no results
         shutdown.awaitDrain(
                 CompletableFuture.allOf(workers.saveClocks(), workers.drain(Limits.MAX_TIMEOUT.toNanos(), false)));
         boolean ended = shutdown.stopThread(watch::stop);

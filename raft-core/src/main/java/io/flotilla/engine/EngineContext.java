@@ -22,12 +22,14 @@ import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.replica.Completions;
 import io.flotilla.report.GroupLog;
+import io.flotilla.request.LeaderCalls;
 import io.flotilla.request.Measurements;
 import io.flotilla.request.MessageLimits;
 import io.flotilla.request.RequestMemory;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.RandomSource;
 import io.flotilla.spi.Transport;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -69,7 +71,8 @@ record EngineContext(
         AddressBook addresses,
         DestroyedGroups destroyed,
         Measurements metrics,
-        GroupLog groupLog) {
+        GroupLog groupLog,
+        AtomicReference<LeaderCalls> leaderCalls) {
     Peers peers() {
         return new Peers(incarnations, addresses, transport);
     }

@@ -42,6 +42,7 @@ import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ReplicaServices;
 import io.flotilla.replica.SnapshotTask;
 import io.flotilla.report.GroupLog;
+import io.flotilla.request.LeaderCalls;
 import io.flotilla.request.Measurements;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.Request;
@@ -55,6 +56,7 @@ import io.flotilla.snapshot.TransferFileQuota;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.WriteBatch;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -361,6 +363,11 @@ final class WorkerServices implements ReplicaServices, SteadyReplicas.Output {
     @Override
     public long featuresOf(String hostId) {
         return context.incarnations().reportedFeaturesOf(hostId);
+    }
+
+    @Override
+    public LeaderCalls leaderCalls() {
+        return Objects.requireNonNull(context.leaderCalls().get());
     }
 
     @Override

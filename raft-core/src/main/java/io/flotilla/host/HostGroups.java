@@ -40,6 +40,7 @@ import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.CallerFuture;
 import io.flotilla.request.EngineThreads;
 import io.flotilla.request.Futures;
+import io.flotilla.request.LeaderCalls;
 import io.flotilla.request.ReadyRequest;
 import io.flotilla.request.Request;
 import io.flotilla.request.SnapshotRequest;
@@ -69,7 +70,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Implements {@link Groups}. */
-public final class HostGroups implements Groups {
+public final class HostGroups implements Groups, LeaderCalls.Host {
     private static final Logger LOG = LoggerFactory.getLogger(HostGroups.class);
 
     private final Engine engine;
@@ -491,6 +492,11 @@ public final class HostGroups implements Groups {
     @Override
     public CompletableFuture<@Nullable Void> transferLeadership(long groupId, String targetHostId, Duration timeout) {
         return transferPacer.run(groupId, timeout, left -> calls.transfer(groupId, targetHostId, left));
+    }
+
+    @Override
+    public void setLeaderCalls(LeaderCalls leaderCalls) {
+        engine.setLeaderCalls(leaderCalls);
     }
 
     @Override

@@ -10,6 +10,7 @@ import io.flotilla.snapshot.DiskReports;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A transfer stops proposals until its target has the whole log, for at most an election timeout (thesis §3.10). If
  * it fails, the next one goes to another successor, or to the same one after a growing pause, because each blocks
- * writes.
+ * writes. A planned transfer first waits for the leader's calls to other systems, and proposals continue meanwhile.
  *
  * <p>A slow or draining host cannot wait for that, because its link may never deliver the log in time. Its leader steps
  * down if the others can elect a successor, which needs no message from this host. A slow host also does that if no
@@ -55,6 +56,9 @@ public final class HandOver {
     /** After a store stall of this length plus two election timeouts, a leader steps down. */
     private static final long STALL_STEP_DOWN_NS = 7_000_000_000L;
 
+    /** A pause of the leader's calls lasts this much longer than a transfer. A drain renews it about once a second. */
+    private static final long CALL_PAUSE_MARGIN_NS = 2_000_000_000L;
+
     private static final LocalInput STEP_DOWN = new LocalInput.StepDown();
     private static final LocalInput STEP_DOWN_AND_WAIT = new LocalInput.StepDownAndWait();
 
@@ -83,11 +87,30 @@ public final class HandOver {
 
     /**
      * Starts a transfer to the best successor, unless one is in progress, or all successors have failed a short while
-     * ago.
+     * ago. Among the best, it chooses the voter with the least lag.
+     */
+    public void start(Cause why, long nowNs) {
+        start(why, hosts -> hosts.get(0), () -> false, nowNs);
+    }
+
+    /**
+     * As {@link #start(Cause, long)}, for a drain. The leader's calls are paused only if there is a successor.
      *
      * @param chooser picks one of the hosts that are equally good
+     * @param mayWait whether the drain still has time to wait for the leader's calls
      */
-    public void start(Cause why, Function<List<String>, String> chooser, long nowNs) {
+    public void drain(Function<List<String>, String> chooser, boolean mayWait, long nowNs) {
+        start(Cause.DRAIN, chooser, () -> pauseCalls() && mayWait, nowNs);
+    }
+
+    /** Pauses the leader's calls to other systems for one transfer. Returns whether to wait for those that run. */
+    boolean pauseCalls() {
+        return services.leaderCalls().pause(replica.groupId(), replica.electionTimeoutNs() + CALL_PAUSE_MARGIN_NS)
+                && !replica.lag.cannotServe()
+                && !services.isSlow(services.hostId());
+    }
+
+    private void start(Cause why, Function<List<String>, String> chooser, BooleanSupplier mustWait, long nowNs) {
         if (raft.isTransferring()) {
             return;
         }
@@ -98,7 +121,7 @@ public final class HandOver {
         }
         List<Long> best = best(successors);
         // A leader with a stalled store completes no writes, so its transfers block none.
-        if (!best.isEmpty() && (why == Cause.STORE_STALL || !isPaused(best.get(0)))) {
+        if (!best.isEmpty() && (why == Cause.STORE_STALL || !isPaused(best.get(0))) && !mustWait.getAsBoolean()) {
             String host = chooser.apply(best.stream().map(replica::hostOf).toList());
             transferTo(
                     best.stream()
@@ -127,16 +150,10 @@ public final class HandOver {
         return disk != null && disk.isBelowFloor() && leader.handle().machine().home() != null;
     }
 
-    /** As {@link #start(Cause, Function, long)}, to the voter with the least lag among the best. */
-    public void start(Cause why, long nowNs) {
-        start(why, hosts -> hosts.get(0), nowNs);
-    }
-
     /** Asks for a transfer to a voter. It waits for its turn like a caller's, so that the worker's limit applies. */
     void request(long target) {
         if ((requested == null || requested.isDone()) && !replica.hasTransfer() && !isPaused(target)) {
-            requested =
-                    TransferRequest.optional(replica.groupId(), target, PAUSE_TIMEOUTS * replica.electionTimeoutNs());
+            requested = TransferRequest.urgent(replica.groupId(), target, PAUSE_TIMEOUTS * replica.electionTimeoutNs());
             services.submit(requested);
         }
     }

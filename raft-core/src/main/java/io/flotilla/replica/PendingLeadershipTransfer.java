@@ -9,18 +9,30 @@ import io.flotilla.request.TransferRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A caller's leadership transfer at a leader. It goes to {@link HandOver} once its target can serve, and the group
- * keeps writing until then. Owned by the step worker.
+ * A caller's leadership transfer at a leader. It goes to {@link HandOver} once its target can serve and the leader's
+ * calls to other systems have ended. The group keeps writing until then. Owned by the step worker.
+ *
+ * <p>It waits for those calls for half of its timeout at most. A balancer's timeout is shorter than many calls, and a
+ * busy group always has some. So a balancer gets {@code Busy} at that time, and its transfer continues without a
+ * caller.
  */
 final class PendingLeadershipTransfer {
+    private static final long POLL_CALLS_NS = 20_000_000L;
+
     private final Replica replica;
     private final RaftNode raft;
     private final ReplicaServices services;
     private final TransferRequest request;
 
     /** The protocol time until which the transfer waits for its target. */
-    private final long startByNs;
+    private long startByNs;
 
+    /** Half of the request's timeout, on the clock of its deadline. */
+    private final long awaitCallsUntilNs;
+
+    private long deadlineNs;
+    private boolean awaitsCalls;
+    private boolean hasCaller = true;
     private boolean started;
 
     PendingLeadershipTransfer(Replica replica, ReplicaServices services, TransferRequest request, long nowNs) {
@@ -29,6 +41,8 @@ final class PendingLeadershipTransfer {
         this.services = services;
         this.request = request;
         this.startByNs = nowNs + replica.electionTimeoutNs();
+        this.deadlineNs = request.deadlineNs();
+        this.awaitCallsUntilNs = services.nowNs() + (deadlineNs - services.nowNs()) / 2;
     }
 
     /** Why the leader rejects the request at once; null if it does not. */
@@ -51,7 +65,7 @@ final class PendingLeadershipTransfer {
                 : null;
     }
 
-    /** Starts the transfer if its target can serve. Returns false if the request has ended instead. */
+    /** Starts the transfer if nothing holds it up. Returns false if the request has ended instead. */
     boolean advance(long nowNs) {
         if (started) {
             return true;
@@ -60,7 +74,11 @@ final class PendingLeadershipTransfer {
             failWith("this replica is no longer the leader");
             return false;
         }
-        if (replica.successors(nowNs).contains(request.target())) {
+        boolean canServe = replica.successors(nowNs).contains(request.target());
+        awaitsCalls = canServe && mustAwaitCalls();
+        if (awaitsCalls) {
+            startByNs = nowNs + replica.electionTimeoutNs();
+        } else if (canServe) {
             started = true;
             replica.handOver()
                     .transferTo(
@@ -75,13 +93,31 @@ final class PendingLeadershipTransfer {
         return true;
     }
 
+    private boolean mustAwaitCalls() {
+        if (!replica.handOver().pauseCalls() || request.isUrgent()) {
+            return false;
+        } else if (services.nowNs() - awaitCallsUntilNs < 0) {
+            return true;
+        } else if (request.isOptional()) {
+            fail(new FlotillaException.Busy(replica.key() + " hands over once its calls to other systems have ended"));
+            hasCaller = false;
+            deadlineNs = services.nowNs() + 3 * replica.electionTimeoutNs();
+        }
+        return request.isOptional();
+    }
+
+    /** Whether a new request replaces this one. A balancer's transfer that has not begun holds up no other kind. */
+    boolean yieldsTo(TransferRequest other) {
+        return awaitsCalls && request.isOptional() && (other.isUrgent() || !other.isOptional());
+    }
+
     /**
      * Answers the caller with the result of the protocol's transfer. Returns false if that transfer was another one.
      */
     boolean end(Update.TransferEnded ended) {
-        if (started && ended.success()) {
+        if (started && ended.success() && hasCaller) {
             services.runCallback(() -> request.answer(null));
-        } else if (started) {
+        } else if (started && !ended.success()) {
             failWith(ended.reason());
         }
         return started;
@@ -94,15 +130,18 @@ final class PendingLeadershipTransfer {
     }
 
     void fail(FlotillaException cause) {
-        services.fail(request, cause);
+        if (hasCaller) {
+            services.fail(request, cause);
+        }
     }
 
-    /** The time until {@link #advance} gives up on its target; {@code Long.MAX_VALUE} once the transfer has begun. */
+    /** The time until {@link #advance} is due; {@code Long.MAX_VALUE} once the transfer has begun. */
     long startInNs(long nowNs) {
-        return started ? Long.MAX_VALUE : Math.max(0, startByNs - nowNs);
+        return started ? Long.MAX_VALUE : awaitsCalls ? POLL_CALLS_NS : Math.max(0, startByNs - nowNs);
     }
 
+    /** Without a caller, the deadline follows the wait for the calls, and leaves time for the transfer itself. */
     long deadlineNs() {
-        return request.deadlineNs();
+        return deadlineNs;
     }
 }

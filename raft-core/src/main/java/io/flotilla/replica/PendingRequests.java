@@ -266,6 +266,10 @@ final class PendingRequests {
         }
         PendingLeadershipTransfer next = new PendingLeadershipTransfer(replica, services, request, nowNs);
         FlotillaException refusal = next.refusal(nowNs);
+        if (refusal == null && transfer != null && transfer.yieldsTo(request)) {
+            transfer.fail(new FlotillaException.Busy("another leadership transfer of " + key + " takes precedence"));
+            transfer = null;
+        }
         if (refusal != null) {
             next.fail(refusal);
             if (request.isOptional()) {

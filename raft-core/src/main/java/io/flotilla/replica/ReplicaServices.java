@@ -11,6 +11,7 @@ import io.flotilla.model.Message;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.model.Update;
 import io.flotilla.report.GroupLog;
+import io.flotilla.request.LeaderCalls;
 import io.flotilla.request.Measurements;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.Request;
@@ -117,6 +118,9 @@ public interface ReplicaServices extends PeerStatus, Responder, SnapshotServices
 
     /** Routes a transfer like a caller's, so that the worker's limit on transfers applies. */
     void submit(TransferRequest transfer);
+
+    /** The calls to other systems for which a planned transfer waits. */
+    LeaderCalls leaderCalls();
 
     /** The id of this host. */
     String hostId();

@@ -8,6 +8,7 @@ public final class TransferRequest extends TimedRequest<@Nullable Void> {
 
     private final boolean forwarded;
     private boolean optional;
+    private boolean urgent;
 
     /** @param forwarded whether the request came from another host, and so must not be forwarded again */
     public TransferRequest(long groupId, long target, long timeoutNs, boolean forwarded) {
@@ -34,7 +35,18 @@ public final class TransferRequest extends TimedRequest<@Nullable Void> {
         return request;
     }
 
+    /** As {@link #optional}, for a leader that serves badly, and so does not wait for its {@link LeaderCalls}. */
+    public static TransferRequest urgent(long groupId, long target, long timeoutNs) {
+        TransferRequest request = optional(groupId, target, timeoutNs);
+        request.urgent = true;
+        return request;
+    }
+
     public boolean isOptional() {
         return optional;
+    }
+
+    public boolean isUrgent() {
+        return urgent;
     }
 }

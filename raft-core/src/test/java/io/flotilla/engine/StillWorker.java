@@ -19,6 +19,7 @@ import io.flotilla.engine.snapshot.SnapshotResources;
 import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.replica.Completions;
 import io.flotilla.report.GroupLog;
+import io.flotilla.request.LeaderCalls;
 import io.flotilla.request.Measurements;
 import io.flotilla.request.MessageLimits;
 import io.flotilla.request.RequestMemory;
@@ -33,6 +34,7 @@ import io.flotilla.testkit.SnapshotDisk;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicReference;
 
 /** A step worker that has no thread yet. */
 final class StillWorker {
@@ -88,6 +90,7 @@ final class StillWorker {
                 new AddressBook("h1", "h1:1", new CapturedTransport(), new TreeMap<>(), new TreeMap<>()),
                 new DestroyedGroups(Map.of()),
                 Measurements.OFF,
-                new GroupLog(clock));
+                new GroupLog(clock),
+                new AtomicReference<>(LeaderCalls.NONE));
     }
 }

@@ -11,7 +11,6 @@ import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.Timers;
 import io.flotilla.model.Membership;
 import io.flotilla.raft.RoleKind;
-import io.flotilla.replica.HandOver;
 import io.flotilla.replica.Replica;
 import io.flotilla.spi.Transport.ConnectionInfo;
 import java.util.ArrayDeque;
@@ -48,6 +47,8 @@ public final class Drainer {
     private @Nullable FlotillaException failure;
     private long busyAtNs;
     private long received;
+    /** The end of the wait for the leaders' calls: half of the timeout of the caller that began it. */
+    private long awaitCallsUntilNs;
 
     public Drainer(ActiveReplicas groups, Timers timers, Outbound outbound, Peers peers, PeerRequestServer server) {
         this.groups = groups;
@@ -60,6 +61,7 @@ public final class Drainer {
     public void begin(Control.Drain drain) {
         if (waiters.isEmpty()) {
             busyAtNs = timers.nowNs() - QUIET_NS;
+            awaitCallsUntilNs = timers.nowNs() + drain.timeoutNs() / 2;
         }
         draining = true;
         counts = drain.counts();
@@ -231,14 +233,14 @@ public final class Drainer {
 
     /** Returns whether the drain has to wait for this leader. */
     private boolean transfer(Replica leader) {
-        groups.runGuarded(
-                leader, (replica, nowNs) -> replica.handOver().start(HandOver.Cause.DRAIN, counts::assign, nowNs));
+        boolean mayWait = waiters.isEmpty() || timers.nowNs() - awaitCallsUntilNs < 0;
+        groups.runGuarded(leader, (replica, nowNs) -> replica.handOver().drain(counts::assign, mayWait, nowNs));
         if (leader.raft().isTransferring()) {
             groups.touch(leader);
             return true;
         }
-        // A pause ends, a new leader has yet to hear from its voters, and a voter that is behind or blocked may
-        // recover.
+        // A pause or a call ends, a new leader has yet to hear from its voters, and a voter that is behind or blocked
+        // may recover.
         LongPredicate notDraining = voter -> !peers.isDraining(leader.hostOf(voter), timers.nowNs());
         // The link that makes the drain necessary may also delay the voters' responses.
         LongPredicate connected = voter -> {

@@ -78,6 +78,7 @@ final class LeaderEviction {
         Map<Long, Transfer> previous = new TreeMap<>(transfers);
         transfers.values().removeIf(transfer -> transfer.result.isDone());
         boolean slow = loads.isSlow(self, nowNs);
+        boolean urgent = slow || downLinks.isAnyReachedByOthers(self, nowNs); // a link in its wait still works
         List<String> unreachable = badLinks.peersOf(self, nowNs);
         Map<String, Integer> counts = new TreeMap<>();
         replicas.forEach(handle -> counts.merge(handle.leader().hostId(), 1, Integer::sum));
@@ -100,8 +101,10 @@ final class LeaderEviction {
                         Comparator.<String, Boolean>comparing(host -> last != null && last.toHost.equals(host))
                                 .thenComparingInt(host -> counts.getOrDefault(host, 0)));
                 counts.merge(target, 1, Integer::sum);
-                TransferRequest request = TransferRequest.optional(
-                        groupId, GroupCalls.voterOn(membership, target), TRANSFER_TIMEOUT.toNanos());
+                long voter = GroupCalls.voterOn(membership, target);
+                TransferRequest request = urgent
+                        ? TransferRequest.urgent(groupId, voter, TRANSFER_TIMEOUT.toNanos())
+                        : TransferRequest.optional(groupId, voter, TRANSFER_TIMEOUT.toNanos());
                 transfers.put(groupId, new Transfer(target, requests.submit(request)));
             }
         }

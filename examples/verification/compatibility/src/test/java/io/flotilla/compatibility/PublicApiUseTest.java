@@ -11,6 +11,7 @@ import io.flotilla.json.JsonCodecs;
 import io.flotilla.logdb.LmdbLogDb;
 import io.flotilla.request.CallerFuture;
 import io.flotilla.request.EngineThreads;
+import io.flotilla.request.LeaderCalls;
 import io.flotilla.request.OutOfMemoryExit;
 import io.flotilla.request.TaskThread;
 import io.flotilla.server.ClusterServer;
@@ -32,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The server, the tool, the shards and the modules on top of them use only types that an application may use too. */
 @Tag("slow")
 class PublicApiUseTest {
-    /** The engine's internal hooks, which prepare and contain the calls of entities. Only the shards may use them. */
+    /** The engine's internal hooks for the calls of entities and of event handlers. Only the shards may use them. */
     private static final List<String> HOOK = List.of(
             Preparing.class.getName(),
             Preparation.class.getName(),
@@ -41,6 +42,8 @@ class PublicApiUseTest {
             TaskThread.class.getName(),
             EngineThreads.class.getName(),
             CallerFuture.class.getName(),
+            LeaderCalls.class.getName(),
+            LeaderCalls.Host.class.getName(),
             OutOfMemoryExit.class.getName());
 
     @ParameterizedTest

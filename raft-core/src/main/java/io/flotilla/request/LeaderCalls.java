@@ -1,0 +1,24 @@
+package io.flotilla.request;
+
+/**
+ * An internal hook for the calls that a host's leaders make to other systems. A planned leadership transfer waits for
+ * them, so that the next leader does not repeat a call that still runs.
+ */
+@FunctionalInterface
+public interface LeaderCalls {
+    LeaderCalls NONE = (groupId, forNs) -> false;
+
+    /**
+     * Starts no further call for the group until {@code forNs} have passed, or its leadership ends. The pause expires
+     * by itself, so a transfer that is given up needs no cleanup. Called repeatedly on a step worker, and must not
+     * block.
+     *
+     * @return whether the transfer should wait. It must become false within a bounded time
+     */
+    boolean pause(long groupId, long forNs);
+
+    /** Implemented by a host's {@link io.flotilla.Groups}. */
+    interface Host {
+        void setLeaderCalls(LeaderCalls calls);
+    }
+}
