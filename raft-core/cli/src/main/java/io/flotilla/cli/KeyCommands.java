@@ -273,13 +273,19 @@ final class KeyCommands {
         }
 
         private int skipTimers(ShardInspector inspector, String type) {
+            long count = await(
+                    force
+                            ? inspector.skipFailedTimers(type, remaining())
+                            : inspector.countFailedTimers(type, remaining()));
+            if (count == 0) {
+                progress("warning: no failed timer has the type " + type
+                        + ". Check its spelling, and skip an event or a message by its id; see flotilla events");
+            }
             if (!force) {
-                long count = await(inspector.countFailedTimers(type, remaining()));
                 return refuse(
                         new SkippedTimers(type, count),
                         count + " failed timers of the type " + type + " would be deleted");
             }
-            long count = await(inspector.skipFailedTimers(type, remaining()));
             print(new SkippedTimers(type, count), "Skipped " + count + " failed timers of the type " + type + ".");
             return 0;
         }

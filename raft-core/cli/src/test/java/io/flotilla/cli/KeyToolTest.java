@@ -180,7 +180,8 @@ class KeyToolTest {
         assertThat(run(Flotilla.RISK, "events", "--skip", id)).contains("would be deleted");
         assertThat(run(0, "events", "--skip", id, "--force")).contains("Skipped event", "bad\\x1b");
         assertThat(run(Flotilla.RISK, "events", "--skip", "order/Expire")).contains("0 failed timers");
-        assertThat(run(0, "events", "--skip", "order/Expire", "--force")).contains("Skipped 0 failed timers");
+        assertThat(run(0, "events", "--skip", "order/Expire", "--force"))
+                .contains("Skipped 0 failed timers", "warning: no failed timer has the type order/Expire");
         assertThat(allPages("key", "events")).hasSize(4);
         for (List<String> bad : List.of(
                 List.of("events", "--skip", id, "--force"),

@@ -70,6 +70,9 @@ final class AdminServer {
                 request -> stopped.checkStop(request.timeout()).thenApply(AdminCall.Reasons::new));
         serveAsync(AdminCall.DRAIN, request -> {
             report.setDraining(true);
+            if (request.duration().compareTo(request.timeout()) > 0) {
+                var unused = host.drain(request.duration()); // sets how long the leaders wait for event handlers
+            }
             return host.drain(request.timeout()).thenApply(AdminCall.Ids::new);
         });
         serve(AdminCall.UNDRAIN, request -> {

@@ -39,6 +39,7 @@ import java.util.function.Supplier;
  */
 public final class ClusterAdmin {
     private static final int MAX_FAILURES = 20;
+    private static final Duration LONGEST_DRAIN = Duration.ofDays(1);
     private static final Duration POLL = Duration.ofMillis(500);
     private static final Duration CHECK_STOP = Duration.ofSeconds(5);
     /** A change is not offered for longer, so that it does not begin long after the operator has moved on. */
@@ -178,7 +179,8 @@ public final class ClusterAdmin {
     }
 
     /**
-     * Moves the leaders off a server, until {@link #undrain} or its restart.
+     * Moves the leaders off a server, until {@link #undrain} or its restart. They first wait for their running event
+     * handlers, for half of {@code timeout} at most.
      *
      * @return the groups that no other server has taken over within the timeout
      */
@@ -186,7 +188,9 @@ public final class ClusterAdmin {
         Deadline deadline = Deadline.after(timeout);
         Supplier<CompletableFuture<AdminCall.Ids>> round =
                 () -> caller.on(server, AdminCall.DRAIN, Request.NONE, deadline.attempt());
-        List<Long> led = changeOn(server, timeout, round).groups();
+        Request first = Request.ofDuration(timeout.compareTo(LONGEST_DRAIN) < 0 ? timeout : LONGEST_DRAIN);
+        List<Long> led = changeOn(server, timeout, () -> caller.on(server, AdminCall.DRAIN, first, deadline.attempt()))
+                .groups();
         while (!led.isEmpty() && !deadline.hasPassed()) {
             Await.pause(POLL);
             led = onServer(server, timeout, soon -> watch(soon, round)).groups();

@@ -50,6 +50,7 @@ public final class ClusterServer implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusterServer.class);
     private static final Duration DRAIN_ROUND = Duration.ofSeconds(2);
+    private static final Duration BEFORE_STOP = Duration.ofSeconds(10);
 
     private static final long EXIT_WAIT_MS = 10_000;
     private static final long SMALL_LOG_BUDGET_BYTES = 16 << 20;
@@ -218,8 +219,8 @@ public final class ClusterServer implements AutoCloseable {
     }
 
     /**
-     * Hands over this server's leaderships for as long as that makes progress, and closes the host. Blocks. Idempotent:
-     * a concurrent call waits for the first one.
+     * Waits up to 10 s for running event handlers, hands over this server's leaderships for as long as that makes
+     * progress, and closes the host. Blocks. Idempotent: a concurrent call waits for the first one.
      */
     @Override
     public synchronized void close() {
@@ -232,6 +233,7 @@ public final class ClusterServer implements AutoCloseable {
             health.close();
             agent.close();
             admin.close();
+            started.forEach(extension -> extension.beforeStop(BEFORE_STOP));
             drain();
             for (int i = started.size() - 1; i >= 0; i--) {
                 started.get(i).stop();

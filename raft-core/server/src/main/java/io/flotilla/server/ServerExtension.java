@@ -111,6 +111,14 @@ public interface ServerExtension {
      */
     default void onRecovery(List<String> survivors, Duration timeout) {}
 
+    /**
+     * Called once when the server begins to close, if {@link #start} has returned. The server still leads its groups,
+     * so the extension can finish work that needs them. May block for {@code timeout}.
+     *
+     * @since 0.12
+     */
+    default void beforeStop(Duration timeout) {}
+
     /** Called once before the host closes, if {@link #start} has returned. */
     default void stop() {}
 

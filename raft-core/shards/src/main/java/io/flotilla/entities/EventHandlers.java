@@ -17,11 +17,11 @@ import java.util.Objects;
  * ShardService service = ShardService.builder(stores, entities).sink(handlers).build();
  * }</pre>
  *
- * <p>Different ids run concurrently, on threads of the service. The events of one id run one at a time, in order, but a
- * former leader's repetition of an event can end after later ones. <b>A handler runs at least once,</b> so pass {@link
- * EmittedEvent#id} to the other system as its idempotency key. If it throws or exceeds the sink's timeout, it runs
- * again after a pause. An event without a handler waits, and status names it. The later events of its id wait in both
- * cases.
+ * <p>Different ids run concurrently, on threads of the service. The events of one id run one at a time, in order. A
+ * planned change of leader waits for the running handlers. After any other, a former leader's repetition of an event
+ * can end after later ones. <b>A handler runs at least once,</b> so pass {@link EmittedEvent#id} to the other system as
+ * its idempotency key. If it throws or exceeds the sink's timeout, it runs again after a pause. An event without a
+ * handler waits, and status names it. The later events of its id wait in both cases.
  *
  * <p>Pass this object itself to the service or the test kit: {@link #deliver} throws, because it could store no reply.
  * Immutable and thread safe, and not to be implemented by applications.
@@ -47,8 +47,9 @@ public interface EventHandlers extends EventSink {
     @FunctionalInterface
     interface Replier<E extends Event> {
         /**
-         * Returns a message of at most 256 KiB, for which the entity has a handler. Anything else counts as a failure.
-         * Of all runs for one event, exactly one reply reaches the entity.
+         * Returns a message of at most 256 KiB, for which the entity has a handler. After anything else, the
+         * event waits for a restart, a new leader or a skip. Of all runs for one event, exactly one reply reaches the
+         * entity.
          */
         Message reply(E record, EmittedEvent event) throws Exception;
     }
@@ -66,7 +67,8 @@ public interface EventHandlers extends EventSink {
 
         /**
          * Sets how many handlers run at once on a server; the default is 64. Each has a thread, and up to 512 KiB of
-         * events.
+         * events. Several types of event take turns, and each leaves an eighth of this number, rounded down, to the
+         * others. A call that has timed out counts against its type until it returns.
          *
          * @throws FlotillaException.InvalidRequest unless it is 1 to {@value #MAX_CONCURRENCY}
          */

@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Chooses the handler of an event by its kind and its record, and checks the reply. Immutable. */
@@ -47,6 +48,11 @@ final class TypedSink implements EventHandlers, HandlerSink {
     }
 
     @Override
+    public int types() {
+        return entries.size();
+    }
+
+    @Override
     public Routes routesFor(PartitionMachine service) {
         if (!(service instanceof LeaderMachine recorded && recorded.unwrapped() instanceof EntityMachine entities)) {
             throw new FlotillaException.InvalidRequest(
@@ -60,6 +66,9 @@ final class TypedSink implements EventHandlers, HandlerSink {
                 throw new FlotillaException.InvalidRequest("no entity of this service declares the event "
                         + type.getName() + "; nest it in the entity that emits it, or name it there in @Emits");
             }
+            String names = emitters.stream()
+                    .map(kind -> kind.qualify(EntityJson.nameOf(type)))
+                    .collect(Collectors.joining(" and "));
             for (KindModel kind : emitters) {
                 if (kind.countEventsNamed(EntityJson.nameOf(type)) > 1) {
                     throw new FlotillaException.InvalidRequest(
@@ -68,7 +77,7 @@ final class TypedSink implements EventHandlers, HandlerSink {
                 }
                 routes.put(
                         kind.qualify(EntityJson.nameOf(type)),
-                        new Found(entry.replies, event -> run(entry, kind, new EmittedEvent(event))));
+                        new Found(names, entry.replies, event -> run(entry, kind, new EmittedEvent(event))));
             }
         });
         return event -> {
@@ -84,9 +93,15 @@ final class TypedSink implements EventHandlers, HandlerSink {
     private static byte[] run(Entry entry, KindModel kind, EmittedEvent event) throws Exception {
         byte[] key = event.raw().key().clone();
         Message reply = entry.action.run(event);
-        if (!entry.replies) {
-            return NO_REPLY;
-        } else if (reply == null) {
+        try {
+            return entry.replies ? encode(reply, kind, key) : NO_REPLY;
+        } catch (RuntimeException e) {
+            throw new InvalidReply(e);
+        }
+    }
+
+    private static byte[] encode(@Nullable Message reply, KindModel kind, byte[] key) {
+        if (reply == null) {
             throw new IllegalStateException("the reply is null; return a Message of " + kind.type.getSimpleName()
                     + ", or register the handler with on");
         }

@@ -350,7 +350,11 @@ public final class InMemoryShards {
         if (route instanceof HandlerSink.Missing missing) {
             throw new FlotillaException.Unsupported(missing.problem());
         }
-        return ((HandlerSink.Found) route).handler().handle(event);
+        try {
+            return ((HandlerSink.Found) route).handler().handle(event);
+        } catch (HandlerSink.InvalidReply e) {
+            throw e.reason;
+        }
     }
 
     private EventTable.Page nextEvents() {

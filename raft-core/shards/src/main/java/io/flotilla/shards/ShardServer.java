@@ -21,6 +21,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -127,6 +130,18 @@ public final class ShardServer implements ServerExtension {
     @Override
     public void onRecovery(List<String> survivors, Duration timeout) {
         await(service.nameSurvivors(survivors, timeout));
+    }
+
+    @Override
+    public void beforeStop(Duration timeout) {
+        try {
+            // The service's scheduler may be one that no longer runs.
+            service.finishHandlers(timeout).get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException | TimeoutException e) {
+            // the next leaders repeat the calls that still run
+        }
     }
 
     @Override

@@ -7,14 +7,17 @@ import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.ReplicaRole;
 import io.flotilla.model.GroupFeatures;
+import io.flotilla.request.LeaderCalls;
 import io.flotilla.rocksdb.RocksDbStateMachine;
 import io.flotilla.rocksdb.RocksDbStores;
 import io.flotilla.shards.client.HostChecks;
 import io.flotilla.shards.client.RouteSurvey;
 import io.flotilla.shards.client.ShardCalls;
 import io.flotilla.shards.events.EventRelay;
+import io.flotilla.shards.events.HandOverPauses;
 import io.flotilla.shards.events.HandlerRelay;
 import io.flotilla.shards.events.HandlerSink;
+import io.flotilla.shards.events.HandlerSlots;
 import io.flotilla.shards.events.SinkCalls;
 import io.flotilla.shards.format.BackupHolds;
 import io.flotilla.shards.format.Delivery;
@@ -94,7 +97,7 @@ public final class ShardService implements AutoCloseable {
     private final Adoption adoption;
     private final SinkCalls sink;
     /** Null unless the sink has typed handlers. */
-    private final HandlerSink.@Nullable Routes routes;
+    private final HandlerRelay.@Nullable Shared handlers;
 
     private final SlowCalls slowCalls;
     private final EventRelay.@Nullable Undeliverable undeliverable;
@@ -159,7 +162,12 @@ public final class ShardService implements AutoCloseable {
                 scheduler,
                 () -> facts.clusterId().get());
         this.checker = features.equals(Features.OFF) ? new LazyChecker(machines) : machines.get();
-        this.routes = settings.sink instanceof HandlerSink handlers ? handlers.routesFor(checker) : null;
+        this.handlers = settings.sink instanceof HandlerSink typed
+                ? new HandlerRelay.Shared(
+                        typed.routesFor(checker),
+                        new HandlerSlots(typed.concurrency(), typed.types()),
+                        new HandOverPauses(settings.sinkTimeout, scheduler))
+                : null;
         this.adoption = new Adoption(features, checker instanceof LeaderMachine, scheduler);
         if (disk != null) {
             requireOwnKind(disk, checker instanceof LeaderMachine);
@@ -335,11 +343,22 @@ public final class ShardService implements AutoCloseable {
         sink.resume();
     }
 
-    /** Stops the background work. Close the host afterwards. */
+    /**
+     * Stops the background work, and interrupts the calls of the sink. Close the host afterwards. On a bare host,
+     * {@linkplain NodeHost#drain drain} first, so that running event handlers can end.
+     */
     @Override
     public void close() {
         closed = true;
+        var unused = finishHandlers(Duration.ZERO);
         sink.close();
+    }
+
+    /** Starts no further event handler. Completes once the results of the running ones are stored, or at the limit. */
+    CompletableFuture<?> finishHandlers(Duration limit) {
+        return handlers == null
+                ? CompletableFuture.completedFuture(true)
+                : handlers.pauses().stop(limit);
     }
 
     void register(Meters meters) {
@@ -390,6 +409,9 @@ public final class ShardService implements AutoCloseable {
         adoption.serve(openHost, cluster.stateFormat());
         receivers = new Receivers(openHost, scheduler, limits.step());
         HostChecks.set(openHost, PayloadChecks.weaklyOf(checker));
+        if (handlers != null) {
+            ((LeaderCalls.Host) openHost.groups()).setLeaderCalls(handlers.pauses());
+        }
         own = Shards.of(openHost, scheduler, false);
         forSink = Shards.of(openHost, scheduler, true);
         host = openHost;
@@ -440,9 +462,9 @@ public final class ShardService implements AutoCloseable {
                 new LeaderTask(scheduler, () -> new Registration(calls(limits.step()), group).round()),
                 new LeaderTask(scheduler, () -> upgrade.round(host(), calls(limits.step()))),
                 upgrade,
-                routes == null
+                handlers == null
                         ? new EventRelay(group, events)
-                        : new HandlerRelay(group, events, routes, upgrade::hasFormat5),
+                        : new HandlerRelay(group, events, handlers, upgrade::hasFormat5),
                 relay,
                 new TimerBacklog(group, scheduler, () -> calls(limits.step())),
                 new LeaderClock(group, scheduler, this::host, limits.step()),
@@ -617,7 +639,10 @@ public final class ShardService implements AutoCloseable {
             return this;
         }
 
-        /** Sets after how long a call of the sink is interrupted and repeated: 1 s to 1 day, by default 30 s. */
+        /**
+         * Sets after how long a call of the sink is interrupted and repeated: 1 s to 1 day, by default 30 s. A planned
+         * change of leader waits at most this long for running event handlers.
+         */
         public Builder sinkTimeout(Duration timeout) {
             if (timeout.compareTo(Duration.ofSeconds(1)) < 0 || timeout.compareTo(Duration.ofDays(1)) > 0) {
                 throw new FlotillaException.InvalidRequest("the sink's timeout must be 1 s to 1 day, not " + timeout);

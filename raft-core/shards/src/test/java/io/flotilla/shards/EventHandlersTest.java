@@ -143,6 +143,53 @@ class EventHandlersTest extends ShardFaults {
     }
 
     @Test
+    void handlerWithAnInvalidReplyRunsAgainOnlyOnANewLeader() {
+        EntityClient<Bill> bills = start(oversizing());
+        cluster.await(bills.call("a", new Bill.Send(false)));
+        cluster.stage.runFor(60_000);
+        assertThat(charges).isEqualTo(1);
+        assertThat(warnings()).contains("the handler of bill/Charge has returned a reply that cannot be stored");
+        assertThat(problems()).isEmpty();
+
+        cluster.await(host(leader()).drain(TIMEOUT));
+        cluster.stage.runFor(30_000);
+        assertThat(charges).isEqualTo(2);
+    }
+
+    @Test
+    void skipOfAnEventWithAnInvalidReplyLetsTheNextOneRun() {
+        EntityClient<Bill> bills = start(oversizing());
+        cluster.await(bills.call("a", new Bill.Send(false)));
+        cluster.await(bills.call("a", new Bill.Send(false)));
+        cluster.stage.runFor(20_000);
+        ShardInspector inspector = ShardInspector.of(cluster.client("ops"), cluster.scheduler);
+        cluster.await(inspector.skip(
+                cluster.await(inspector.backlog(null, 1, TIMEOUT)).items().get(0), TIMEOUT));
+        cluster.stage.runFor(11_000);
+
+        assertThat(charges).isEqualTo(2);
+    }
+
+    @Test
+    void eventWithAnInvalidReplyIsGivenUpWithItsCause() {
+        List<Throwable> failures = new ArrayList<>();
+        cluster.adjust = builder ->
+                builder.undeliverableEvents(Duration.ofSeconds(5), (event, failure) -> failures.add(failure));
+        cluster.await(start(oversizing()).call("a", new Bill.Send(false)));
+        cluster.stage.runFor(4_000);
+        assertThat(failures).isEmpty();
+        cluster.stage.runFor(10_000);
+
+        assertThat(failures)
+                .singleElement()
+                .asString()
+                .contains("may have 262144 bytes")
+                .doesNotContain("InvalidReply");
+        assertThat(charges).isEqualTo(1);
+        assertThat(pendingEvents()).isZero();
+    }
+
+    @Test
     void failingEventIsGivenUpByTheRuleAndTheNextOneRuns() {
         List<Throwable> failures = new ArrayList<>();
         cluster.adjust = builder ->
@@ -199,6 +246,11 @@ class EventHandlersTest extends ShardFaults {
 
     private EventHandlers.Builder charging() {
         return EventHandlers.builder().reply(Bill.Charge.class, (charge, event) -> new Bill.Paid("run " + ++charges));
+    }
+
+    private EventHandlers.Builder oversizing() {
+        return EventHandlers.builder()
+                .reply(Bill.Charge.class, (charge, event) -> new Bill.Paid(++charges + "x".repeat(300_000)));
     }
 
     private EntityClient<Bill> start(EventHandlers.Builder handlers) {

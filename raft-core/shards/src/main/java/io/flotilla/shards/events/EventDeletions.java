@@ -39,6 +39,10 @@ final class EventDeletions {
         return undeleted.size() >= MAX_UNDELETED || replyBytes >= 4L * BATCH_BYTES;
     }
 
+    synchronized boolean isEmpty() {
+        return undeleted.isEmpty();
+    }
+
     void add(List<byte[]> receipts) {
         if (!receipts.isEmpty()) {
             synchronized (this) {

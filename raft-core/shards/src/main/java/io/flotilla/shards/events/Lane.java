@@ -77,22 +77,25 @@ final class Lane {
 
     /** Reads a page and handles it, once there is memory for it. The handler returns the pause until the next round. */
     CompletableFuture<Long> read(byte[] query, Function<EventTable.Page, CompletableFuture<Long>> handler) {
-        return context.sink().inTurn(() -> {
-            long index;
-            synchronized (this) {
-                round = new Round();
-                round.cancelled = !leading;
-                index = newestIndex;
-            }
-            return context.host()
-                    .get()
-                    .reads()
-                    .atIndex(group, index, query, context.timeout())
-                    .thenCompose(answer -> Envelope.isRefusal((byte[]) answer)
-                            ? CompletableFuture.completedFuture(
-                                    LeaderTask.IDLE) // the end of the hold or the reconciliation wakes it
-                            : handler.apply(EventTable.decode(ShardCalls.open(group, (byte[]) answer))));
-        });
+        return context.sink().inTurn(() -> readNow(query, handler));
+    }
+
+    /** As {@link #read}, for a caller that has a slot, which bounds the memory. */
+    CompletableFuture<Long> readNow(byte[] query, Function<EventTable.Page, CompletableFuture<Long>> handler) {
+        long index;
+        synchronized (this) {
+            round = new Round();
+            round.cancelled = !leading;
+            index = newestIndex;
+        }
+        return context.host()
+                .get()
+                .reads()
+                .atIndex(group, index, query, context.timeout())
+                .thenCompose(answer -> Envelope.isRefusal((byte[]) answer)
+                        ? CompletableFuture.completedFuture(
+                                LeaderTask.IDLE) // the end of the hold or the reconciliation wakes it
+                        : handler.apply(EventTable.decode(ShardCalls.open(group, (byte[]) answer))));
     }
 
     /** Delivers events of the page that was read last. */

@@ -162,12 +162,14 @@ public final class SinkCalls {
     private final ShardScheduler scheduler;
     private final @Nullable ThreadPoolExecutor threads;
     private final Executor executor;
-    private final int maxBatches;
 
     // Guarded by this.
     private final ArrayDeque<CompletableFuture<Boolean>> waiting = new ArrayDeque<>();
     private final ArrayDeque<Call> calls = new ArrayDeque<>();
     private int batches;
+    /** The turns of event handlers in flight, which {@link HandlerSlots} limits. */
+    private int handlerTurns;
+
     private boolean watching;
     /** Null unless the sink is paused. It completes once no batch is in flight. */
     private @Nullable CompletableFuture<@Nullable Void> paused;
@@ -182,10 +184,11 @@ public final class SinkCalls {
         this.sink = sink;
         this.timeout = timeout;
         this.scheduler = scheduler;
-        this.maxBatches = sink instanceof HandlerSink handlers ? handlers.concurrency() : MAX_BATCHES;
-        this.threads = scheduler.equals(ShardScheduler.SYSTEM)
-                ? newThreads(THREADS_PER_BATCH * Math.max(MAX_BATCHES, maxBatches))
-                : null;
+        // The calls of each type that have timed out can keep as many threads as the type has slots.
+        int most = sink instanceof HandlerSink handlers
+                ? Math.max(THREADS_PER_BATCH, handlers.types() + 1) * Math.max(MAX_BATCHES, handlers.concurrency())
+                : THREADS_PER_BATCH * MAX_BATCHES;
+        this.threads = scheduler.equals(ShardScheduler.SYSTEM) ? newThreads(most) : null;
         this.executor = threads != null ? threads : task -> scheduler.schedule(0, task);
     }
 
@@ -193,7 +196,7 @@ public final class SinkCalls {
     public <T> CompletableFuture<T> inTurn(Supplier<CompletableFuture<T>> batch) {
         CompletableFuture<Boolean> turn = new CompletableFuture<>();
         synchronized (this) {
-            if (batches < maxBatches && paused == null) {
+            if (batches < MAX_BATCHES && paused == null) {
                 batches++;
                 turn.complete(true);
             } else {
@@ -201,6 +204,17 @@ public final class SinkCalls {
             }
         }
         return turn.thenCompose(any -> batch.get()).whenComplete((result, failure) -> endTurn());
+    }
+
+    /** Counts a turn of an event handler until {@link #endHandlerTurn}. Returns false while the sink is paused. */
+    synchronized boolean tryBeginHandlerTurn() {
+        handlerTurns += paused == null ? 1 : 0;
+        return paused == null;
+    }
+
+    synchronized void endHandlerTurn() {
+        handlerTurns--;
+        dispatch();
     }
 
     /**
@@ -304,10 +318,10 @@ public final class SinkCalls {
     /** Completes the futures in the scheduler's tasks, so that no caller's code runs under the lock. */
     private void dispatch() {
         CompletableFuture<@Nullable Void> pause = paused;
-        if (pause != null && batches == 0) {
+        if (pause != null && batches + handlerTurns == 0) {
             scheduler.schedule(0, () -> pause.complete(null));
         }
-        while (pause == null && batches < maxBatches && !waiting.isEmpty()) {
+        while (pause == null && batches < MAX_BATCHES && !waiting.isEmpty()) {
             CompletableFuture<Boolean> next = waiting.remove();
             batches++;
             scheduler.schedule(0, () -> next.complete(true));

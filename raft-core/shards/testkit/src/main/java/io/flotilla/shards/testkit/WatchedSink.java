@@ -28,6 +28,11 @@ record WatchedSink(HandlerSink handlers, Consumer<Event> onAccepted) implements 
     }
 
     @Override
+    public int types() {
+        return handlers.types();
+    }
+
+    @Override
     public Routes routesFor(PartitionMachine entities) {
         Routes routes = handlers.routesFor(entities);
         return event -> watch(routes.of(event));
@@ -37,7 +42,7 @@ record WatchedSink(HandlerSink handlers, Consumer<Event> onAccepted) implements 
         if (!(route instanceof Found found)) {
             return route;
         }
-        return new Found(found.replies(), event -> {
+        return new Found(found.type(), found.replies(), event -> {
             byte[] reply = found.handler().handle(event);
             onAccepted.accept(event);
             return reply;

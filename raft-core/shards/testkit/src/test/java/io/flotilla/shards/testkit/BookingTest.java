@@ -47,6 +47,23 @@ class BookingTest {
         assertThat(provider.refunds).hasSize(1);
     }
 
+    @Test
+    void invalidReplyFailsEachDeliveryWithItsOwnCause() {
+        var handlers = EventHandlers.builder()
+                .reply(Booking.Charge.class, (charge, event) -> new Booking.Paid("x".repeat(300_000)))
+                .build();
+        var memory = InMemoryShards.of(SERVICE);
+        EntityClient.of(memory.shards(), Booking.class)
+                .call("0", new Book("1A", 50))
+                .join();
+
+        for (int attempt = 0; attempt < 2; attempt++) {
+            assertThatThrownBy(() -> memory.deliverTo(handlers))
+                    .cause()
+                    .hasMessageStartingWith("a message may have 262144 bytes");
+        }
+    }
+
     /** The provider answers only once it has twenty calls at a time. */
     @Test
     @Tag("slow")
