@@ -37,7 +37,7 @@ public final class EntityBenchmark {
         this.entities = entities;
     }
 
-    public static void main(String[] args) throws IOException {
+    public static void main(String[] args) throws IOException, InterruptedException {
         List<String> phases = args.length == 1 ? PHASES : List.of(args).subList(1, args.length);
         if (!PHASES.containsAll(phases)) {
             System.err.println("the phases are " + PHASES + ", not " + phases);
@@ -62,9 +62,7 @@ public final class EntityBenchmark {
             }
         }
         if (phases.contains("payments")) {
-            try (Shop shop = new Shop(Path.of(args[0], "payments"), true, 0, "-D" + ShopServer.PAYMENTS + "=true")) {
-                System.out.println("{\"bench\":\"payments\"," + Payments.measure(shop.load) + "}");
-            }
+            Payments.run(Path.of(args[0], "payments"));
         }
     }
 

@@ -10,21 +10,28 @@ import io.flotilla.entities.EntityClient;
 import io.flotilla.example.infrastructure.Servers;
 import io.flotilla.example.orders.Order;
 import io.flotilla.example.orders.Stock;
+import io.flotilla.server.ClusterAdmin;
+import io.flotilla.server.GroupStatus;
 import io.flotilla.shards.TypedShards;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 
 /** Three {@link ShopServer}s, and the calls of {@link EntityBenchmark}. Used by one thread. */
 final class Shop implements AutoCloseable {
     private static final int CUSTOMERS = 10_000;
     private static final int ITEMS = 1_000;
     private static final String HOT_ITEM = "hot";
+    private static final long POLL_MS = 250;
+    private static final long STEADY_MS = 4_000;
 
     final Load load;
     final List<Long> pids = new ArrayList<>(List.of(ProcessHandle.current().pid()));
@@ -107,6 +114,38 @@ final class Shop implements AutoCloseable {
         byte[] request = ByteBuffer.allocate(Long.BYTES).putLong(group).array();
         client.call(Servers.INITIAL.get(round % 3), ShopServer.LEAD, request, Load.TIMEOUT)
                 .join();
+    }
+
+    /** Follows the manual's rolling restart. */
+    void restartInTurn() throws IOException, InterruptedException {
+        ClusterAdmin admin = ClusterAdmin.of(client);
+        for (String id : Servers.INITIAL) {
+            await(() -> admin.drain(id, Load.TIMEOUT).isEmpty()
+                    && admin.checkStop(id, Load.TIMEOUT).isEmpty());
+            servers.restart(id);
+            await(() -> admin.status(Load.TIMEOUT).isSettled());
+        }
+    }
+
+    /** Waits until each server leads a group, and no leader has changed for some seconds. */
+    void awaitSteadyLeaders() throws InterruptedException {
+        ClusterAdmin admin = ClusterAdmin.of(client);
+        Deque<List<String>> seen = new ArrayDeque<>();
+        await(() -> {
+            List<String> leaders =
+                    admin.groups(Load.TIMEOUT).stream().map(GroupStatus::leader).toList();
+            seen.removeIf(earlier -> !earlier.equals(leaders));
+            seen.add(leaders);
+            return leaders.containsAll(Servers.INITIAL) && seen.size() * POLL_MS > STEADY_MS;
+        });
+    }
+
+    private static void await(BooleanSupplier condition) throws InterruptedException {
+        for (BooleanSupplier inTime = Load.within(120); !condition.getAsBoolean(); Thread.sleep(POLL_MS)) {
+            if (!inTime.getAsBoolean()) {
+                throw new IllegalStateException("the servers have not settled; see their logs");
+            }
+        }
     }
 
     @Override

@@ -26,7 +26,7 @@ public final class ShopServer {
     /** The system property that chooses the entities. */
     static final String ENTITIES = "benchmark.entities";
 
-    /** The system property that replaces the entities' sink by the handlers of {@link Payments}. */
+    /** The system property that replaces the sink by the handlers of {@link Payments}, and names their log. */
     static final String PAYMENTS = "benchmark.payments";
     /** The system property for the number of groups. */
     static final String GROUPS = "benchmark.groups";
@@ -52,8 +52,8 @@ public final class ShopServer {
                                             new SlowKeys.Worker(),
                                             new Payments.Payment()))
                             .sink(
-                                    Boolean.getBoolean(PAYMENTS)
-                                            ? Payments.handlers()
+                                    System.getProperty(PAYMENTS) != null
+                                            ? Payments.handlers(new CallLog(Path.of(System.getProperty(PAYMENTS))))
                                             : EmittedEvent.sink(event -> {
                                                 var unused = event.as(Order.State.class)
                                                         .orElseThrow();

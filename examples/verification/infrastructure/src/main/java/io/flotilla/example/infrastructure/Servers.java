@@ -87,6 +87,12 @@ public final class Servers implements AutoCloseable {
         return launcher.get(id).pid();
     }
 
+    /** Sends SIGTERM, waits for the exit, and starts the server again. */
+    public void restart(String id) throws IOException, InterruptedException {
+        launcher.get(id).stop();
+        launcher.get(id).start();
+    }
+
     /** Sends SIGKILL and waits for the exit. */
     public void kill(String id) {
         launcher.get(id).kill();
