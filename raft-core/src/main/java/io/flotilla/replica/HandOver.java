@@ -103,10 +103,15 @@ public final class HandOver {
         start(Cause.DRAIN, chooser, () -> pauseCalls() && mayWait, nowNs);
     }
 
-    /** Pauses the leader's calls to other systems for one transfer. Returns whether to wait for those that run. */
+    /**
+     * Pauses the leader's calls to other systems for one transfer. Returns whether to wait for those that run, which a
+     * leader that should hand over anyway does not.
+     */
     boolean pauseCalls() {
         return services.leaderCalls().pause(replica.groupId(), replica.electionTimeoutNs() + CALL_PAUSE_MARGIN_NS)
                 && !replica.lag.cannotServe()
+                && !replica.handle().isDamaged()
+                && !replica.isStateDiskFull()
                 && !services.isSlow(services.hostId());
     }
 
