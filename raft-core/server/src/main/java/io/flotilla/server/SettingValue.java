@@ -55,6 +55,15 @@ record SettingValue(String text, String origin, Path base) {
     /**
      * {@code ..} leaves the directory that has the file, even through a link, unless release 0.7 has used the other.
      */
+    /** The file need not exist yet. */
+    Path file() {
+        Path file = path();
+        if (Files.isDirectory(file)) {
+            throw invalid("it is a directory; name a file, or check that the mounted secret has it");
+        }
+        return file;
+    }
+
     Path path() {
         if (text.startsWith("~") || text.contains("${")) {
             throw invalid("~ and variables are not expanded; write the path itself");

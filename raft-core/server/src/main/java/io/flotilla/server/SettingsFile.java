@@ -240,9 +240,9 @@ final class SettingsFile {
     }
 
     private NettyTransportConfig transport() {
-        Path ca = path("tls.ca");
-        Path certificate = path("tls.certificate");
-        Path key = path("tls.key");
+        Path ca = file("tls.ca");
+        Path certificate = file("tls.certificate");
+        Path key = file("tls.key");
         SettingValue insecure = values.get("insecure");
 
         boolean plaintext = insecure != null && insecure.oneOf("true", "false").equals("true");
@@ -273,6 +273,11 @@ final class SettingsFile {
     private String[] list(String name) {
         SettingValue value = values.get(name);
         return value == null ? new String[0] : value.items();
+    }
+
+    private @Nullable Path file(String name) {
+        SettingValue value = values.get(name);
+        return value == null ? null : value.file();
     }
 
     private @Nullable Path path(String name) {

@@ -451,6 +451,10 @@ public final class KvConfigReader {
     private @Nullable Path file(String name) {
         String value = settings.get(name);
         Path path = value == null ? null : path(name, value);
+        if (path != null && Files.isDirectory(path)) {
+            problems.add(name + " " + path + " is a directory; name a file, or check that the mounted secret has it");
+            return null;
+        }
         if (path != null && !Files.isReadable(path)) {
             problems.add(name + " " + path + " is not a readable file");
             return null;

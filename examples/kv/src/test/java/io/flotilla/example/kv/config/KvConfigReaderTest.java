@@ -153,6 +153,14 @@ class KvConfigReaderTest {
     }
 
     @Test
+    void directoryInPlaceOfAFileIsRefusedWithItsSetting() {
+        for (String name : List.of("tls.ca", "tls.cert", "tls.key", "auth.file")) {
+            assertThat(refusal(with("--" + name + "=" + directory)))
+                    .hasMessageContaining(name + " " + directory + " is a directory");
+        }
+    }
+
+    @Test
     void secondFileAndRepeatedFlagAreRefused() throws Exception {
         Path file = Files.writeString(directory.resolve("a.properties"), "");
 

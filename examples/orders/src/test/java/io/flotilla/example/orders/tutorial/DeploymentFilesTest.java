@@ -16,9 +16,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The files in {@code deploy} fit the server and each other. */
 class DeploymentFilesTest {
@@ -73,6 +77,51 @@ class DeploymentFilesTest {
         assertThat(settings.bootstrap()).isEqualTo(ServerSettings.BootstrapMode.MANUAL);
         assertThat(read("orders.service")).contains("RequiresMountsFor=" + settings.directory());
         assertThat(read("Dockerfile")).contains("COPY flotilla-" + ClusterServer.release());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "replicas = many, 2, replicas",
+        "tls.ca = ca.pem;tls.certificate = .;tls.key = a.key, 2, tls.certificate",
+        "directory = a.conf/data, 1, a.conf"
+    })
+    @Tag("slow")
+    void unitGivesUpOnlyForInvalidSettings(String lines, int exitCode, String named, @TempDir Path root)
+            throws IOException, InterruptedException {
+        String directory = lines.startsWith("directory") ? "" : "directory = data\n";
+        Path settings = Files.writeString(root.resolve("a.conf"), directory + lines.replace(';', '\n'));
+        Path output = root.resolve("output");
+        Process server = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "-Djava.io.tmpdir=" + root,
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        Server.class.getName(),
+                        settings.toString())
+                .redirectErrorStream(true)
+                .redirectOutput(output.toFile())
+                .start();
+        try {
+            assertThat(server.waitFor(1, TimeUnit.MINUTES)).isTrue();
+        } finally {
+            server.destroyForcibly().waitFor();
+        }
+
+        assertThat(output).content().contains(named);
+        assertThat(server.exitValue()).isEqualTo(exitCode);
+        assertThat(read("orders.service").lines()).contains("Restart=on-failure", "RestartPreventExitStatus=2");
+    }
+
+    /** Without its readiness probe, a sleeping pod is ready, and the disruption budget lets a second server go. */
+    @Test
+    void recipesForAStoppedPodKeepTheReadinessProbeAndRestoreTheTemplate() throws IOException {
+        for (String page : List.of("../../raft-core/docs/operate/deploy.md", "../kv/docs/operations.md")) {
+            assertThat(Path.of(page))
+                    .content()
+                    .contains("$c/startupProbe", "$c/livenessProbe", "kubectl rollout undo")
+                    .doesNotContain("/readinessProbe");
+        }
     }
 
     @Test
