@@ -2,6 +2,7 @@ package io.flotilla.shards;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.config.EngineConfig;
 import io.flotilla.entities.Command;
 import io.flotilla.entities.Context;
 import io.flotilla.entities.Entities;
@@ -10,7 +11,9 @@ import io.flotilla.entities.EntityClient;
 import io.flotilla.entities.Kind;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
@@ -64,6 +67,22 @@ class WaitingHandlersTest {
             assertThat(run(restarted)).isEqualTo(7);
         } finally {
             released.countDown();
+        }
+    }
+
+    @Test
+    void threadOfADetachedHandlerIsUsedAgain(@TempDir Path root) throws IOException {
+        Set<Thread> warm = ConcurrentHashMap.newKeySet();
+        Job slowOnANewThread = new Job(() -> {
+            var unused = warm.add(Thread.currentThread()) && new CountDownLatch(1).await(400, TimeUnit.MILLISECONDS);
+            return 7;
+        });
+        try (var shop = new EntityServer(root, "shop", Entities.of(slowOnANewThread))) {
+            int calls = 2 * EngineConfig.forThisMachine().applyWorkers() + 6;
+            for (int i = 0; i < calls; i++) {
+                assertThat(run(shop)).isEqualTo(7);
+            }
+            assertThat(warm).hasSizeLessThan(calls - 2);
         }
     }
 

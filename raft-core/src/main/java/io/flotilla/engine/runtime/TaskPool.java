@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.agrona.concurrent.ManyToManyConcurrentArrayQueue;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -74,6 +75,9 @@ public final class TaskPool {
     private final int threadsPerReplica;
     /** The lookups that wait for an earlier one of their replica. Guarded by this pool's lock. */
     private final Map<ReplicaHandle, ArrayDeque<Runnable>> deferred = new LinkedHashMap<>();
+
+    /** Detached threads that have returned, and may have costly thread-locals. Guarded by this pool's lock. */
+    private final ArrayDeque<ApplyWorker> spares = new ArrayDeque<>(0);
 
     private int started;
     private volatile boolean stopped;
@@ -160,7 +164,7 @@ public final class TaskPool {
         ApplyWorker[] all;
         synchronized (this) {
             stopped = true;
-            all = workers;
+            all = Stream.concat(Stream.of(workers), spares.stream()).toArray(ApplyWorker[]::new);
         }
         long untilNs = clock.nanoTime() + timeoutMs * 1_000_000;
         for (ApplyWorker worker : all) {
@@ -400,10 +404,17 @@ public final class TaskPool {
             return false;
         }
         replaced++;
-        ApplyWorker fresh = new ApplyWorker(started++);
+        ApplyWorker fresh = spares.isEmpty() ? new ApplyWorker(started++) : spares.removeLast();
         List<ApplyWorker> all = new ArrayList<>(List.of(workers));
         all.add(fresh);
         workers = all.toArray(new ApplyWorker[0]);
+        AgentRunner.Running parked = fresh.running;
+        if (parked != null) {
+            fresh.seen = null;
+            fresh.retired = false;
+            parked.wake();
+            return true;
+        }
         try {
             fresh.running = by.start(fresh, listener);
         } catch (OutOfMemoryError e) { // the operating system has no thread left
@@ -473,10 +484,12 @@ public final class TaskPool {
         private int runIteration() {
             if (retired) {
                 setIdle(false);
-                removeWorker(this);
+                boolean stays = leaveOrBecomeSpare();
                 resubmit(takeDeferred());
                 wakeOne(); // this thread may have been woken for a task
-                stop(0);
+                if (!stays) {
+                    stop(0);
+                }
                 return 0;
             }
             int done = poll();
@@ -490,6 +503,19 @@ public final class TaskPool {
                 setIdle(false);
             }
             return done;
+        }
+
+        /** Returns whether the thread stays. A spare may have rejoined the pool since it has seen itself retired. */
+        private boolean leaveOrBecomeSpare() {
+            synchronized (TaskPool.this) {
+                if (detached && !stopped && spares.size() < threads) {
+                    detached = false;
+                    spares.add(this);
+                } else if (retired) {
+                    removeWorker(this);
+                }
+                return !retired || spares.contains(this);
+            }
         }
 
         private int poll() {
