@@ -50,7 +50,7 @@ class EntityCampaignTest {
     void seedsWithSlowHandlersKeepTheInvariants(@TempDir Path directory) {
         Map<String, Integer> reached =
                 run(ROCKSDB_SEEDS, seed -> EntityRun.withPauses(seed, directory.resolve("seed" + seed)));
-        assertThat(reached).containsKey("slow handler");
+        assertThat(reached).containsKeys("slow handler", "recovery of slow keys");
         if (ROCKSDB_SEEDS >= 2) {
             assertThat(reached).containsKeys("call of a hung key", "pause across an election", "pause across a move");
         }

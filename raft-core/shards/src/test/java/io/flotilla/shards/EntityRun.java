@@ -45,7 +45,7 @@ import org.agrona.IoUtil;
  * One seed for entities: {@link MoodyAccount}s under resizes, crashes, partitions, full disks, late entries, replica
  * moves, a lasting bug and its fix, a restore and a quorum repair. Every second seed has a {@link WrongOverlay}.
  * Two of three seeds have event handlers, which reply, and fail at random.
- * With {@link #withPauses}, handlers also pause across these faults, and across other calls to their key.
+ * With {@link #withPauses}, handlers also pause across these faults, and across other calls to their key, and a {@link SlowKeysEpisode} runs through them.
  */
 final class EntityRun extends ShardFaults {
     static final String PIPELINED = "no call of a busy key waits";
@@ -144,12 +144,15 @@ final class EntityRun extends ShardFaults {
             mood.asks = hasHandlers;
             mood.pause = pauses ? this::pauseSometimes : account -> {};
             startLoad();
+            SlowKeysEpisode slowKeys = pauses ? new SlowKeysEpisode(cluster, clients.get(0)) : null;
             for (int round = 0; round < ROUNDS; round++) {
                 injectFault();
                 compareReplicas();
             }
             heal();
-            endPauses();
+            if (slowKeys != null) {
+                endPauses(slowKeys);
+            }
             deployBugAndFix();
             audit();
             if (inMemory) {
@@ -168,8 +171,9 @@ final class EntityRun extends ShardFaults {
         ShardStage next = new ShardStage(stageSeed, groups, pauses);
         SplittableRandom draws = random.split();
         next.limits = new ShardLimits(2_000, 4 << 20, ShardStage.LIMITS.step(), 30_000, 30_000);
-        next.machinesOf = id -> Entities.of(new MoodyAccount(draws, mood, HOSTS.indexOf(id) % 2))
-                .get();
+        next.machinesOf =
+                id -> Entities.of(new MoodyAccount(draws, mood, HOSTS.indexOf(id) % 2), new SlowKeysEpisode.Meter(next))
+                        .get();
         return next;
     }
 
@@ -234,11 +238,15 @@ final class EntityRun extends ShardFaults {
         }
     }
 
-    private void endPauses() {
-        if (pauses) {
-            mood.pause = account -> {};
-            stage.runFor(LONGEST_PAUSE_MS);
-        }
+    private void endPauses(SlowKeysEpisode slowKeys) {
+        mood.pause = account -> {};
+        stage.runFor(LONGEST_PAUSE_MS);
+        cluster.awaitSettled();
+        int wrongPercent = overlay.percent;
+        overlay.percent = 0; // a lasting fault
+        slowKeys.checkRecovery();
+        overlay.percent = wrongPercent;
+        count("recovery of slow keys");
     }
 
     private void startLoad() {

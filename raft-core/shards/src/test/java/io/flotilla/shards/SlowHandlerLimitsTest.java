@@ -106,8 +106,8 @@ class SlowHandlerLimitsTest extends ShardFaults {
         var otherClient = EntityClient.of(Shards.of(cluster.client("ops"), cluster.scheduler), Job.class);
         cluster.await(otherClient.call("other", new Job.Count(0)));
         cluster.stage.setDelays(20);
-        for (int startMs = 0; startMs < 400; startMs += 20) {
-            var unused = otherClient.call("bad", new Job.Count(100));
+        for (int startMs = 0; startMs < 600; startMs += 20) {
+            var unused = otherClient.call("bad", new Job.Count(300));
             cluster.stage.runFor(startMs);
             CompletableFuture<Integer> first = jobs.call("bad", "first" + startMs, new Job.Count(0));
             cluster.stage.runFor(40);
@@ -121,10 +121,10 @@ class SlowHandlerLimitsTest extends ShardFaults {
     @Test
     void laterEqualCommandDoesNotTakeTheResultOfASlowOne() {
         cluster.stage.setDelays(80);
-        CompletableFuture<Integer> first = jobs.call("bad", new Job.Count(70));
+        CompletableFuture<Integer> first = jobs.call("bad", new Job.Count(270));
         CompletableFuture<Integer> second = jobs.call("bad", new Job.Count(0));
-        cluster.stage.runFor(100);
-        CompletableFuture<Integer> third = jobs.call("bad", new Job.Count(70));
+        cluster.stage.runFor(300);
+        CompletableFuture<Integer> third = jobs.call("bad", new Job.Count(270));
 
         assertThat(List.of(cluster.await(first), cluster.await(second), cluster.await(third)))
                 .containsExactly(1, 2, 3);
@@ -168,7 +168,7 @@ class SlowHandlerLimitsTest extends ShardFaults {
     void slowReceiverOfManySendersMakesProgress() {
         for (int from = 0; from < 6_000; from += 500) {
             IntStream.range(from, from + 500)
-                    .mapToObj(i -> jobs.call("k" + i, new Job.Send("bad", 100)))
+                    .mapToObj(i -> jobs.call("k" + i, new Job.Send("bad", 300)))
                     .toList()
                     .forEach(cluster::await);
         }

@@ -31,10 +31,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.MDC;
 
 /** Slow, hung and careless handlers, on simulated hosts with RocksDB and one group. All times are simulated. */
 @Tag("slow")
 class SlowHandlersTest extends ShardFaults {
+    private static final long TURN_MS = 250;
     private static final Rows<Job.State> PARTS = Rows.of("parts", Job.State.class);
 
     @Kind("job")
@@ -119,6 +121,7 @@ class SlowHandlersTest extends ShardFaults {
         CompletableFuture<Integer> slow = jobs.call("bad", new Job.Count(5_000));
         CompletableFuture<Integer> behind = jobs.call("bad", new Job.Count(0));
 
+        cluster.stage.runFor(TURN_MS);
         assertOthersAreServedFor(4_000);
         assertThat(behind).isNotDone();
         assertThat(List.of(cluster.await(pending), cluster.await(slow), cluster.await(behind)))
@@ -133,7 +136,7 @@ class SlowHandlersTest extends ShardFaults {
         SplittableRandom random = new SplittableRandom(1);
         List<CompletableFuture<Integer>> calls = new ArrayList<>();
         for (int i = 0; i < 1_500; i++) {
-            calls.add(jobs.call("bad", new Job.Count(random.nextInt(100) == 0 ? 60 + random.nextInt(100) : 0)));
+            calls.add(jobs.call("bad", new Job.Count(random.nextInt(100) == 0 ? 160 + random.nextInt(200) : 0)));
             cluster.stage.runFor(random.nextInt(12));
         }
 
@@ -169,6 +172,7 @@ class SlowHandlersTest extends ShardFaults {
     @Test
     void hungKeyFailsAtOnceIsNamedAndReturnsByItself() {
         CompletableFuture<Integer> hung = jobs.call("bad", new Job.Count(20_000));
+        cluster.stage.runFor(TURN_MS);
         assertOthersAreServedFor(11_000);
         CompletableFuture<Integer> repeated = jobs.call("bad", new Job.Count(20_000));
         cluster.stage.runFor(100);
@@ -272,7 +276,7 @@ class SlowHandlersTest extends ShardFaults {
     void hungQueryHoldsOneThreadAndFailsOnlyItsKeysQueries() {
         cluster.await(jobs.call("bad", new Job.Count(0)));
         var unused = jobs.search("all", Job.Get.class).run(new Job.Get(20_000));
-        cluster.stage.runFor(200);
+        cluster.stage.runFor(TURN_MS + 150);
         List<CompletableFuture<Integer>> repeated = IntStream.range(0, 20)
                 .mapToObj(i -> jobs.query("bad", new Job.Get(20_000)))
                 .toList();
@@ -291,7 +295,7 @@ class SlowHandlersTest extends ShardFaults {
 
     @Test
     void keysThatWereSlowWaitWhenThreadsRunShort() {
-        cluster.await(jobs.call("again", new Job.Count(100)));
+        cluster.await(jobs.call("again", new Job.Count(300)));
         for (int i = 0; i < 192; i++) {
             cluster.await(jobs.call("k" + i, new Job.Plan(1, 3_600_000)));
         }
@@ -340,6 +344,36 @@ class SlowHandlersTest extends ShardFaults {
                 .forEach(cluster::await);
 
         assertThat(found).hasSize(10).containsOnly(false);
+    }
+
+    @Test
+    void handlerLeavesNoMdcValueToTheNext() {
+        List<Boolean> found = new ArrayList<>();
+        inHandler = () -> {
+            found.add(MDC.get("tenant") != null);
+            MDC.put("tenant", "a");
+        };
+        IntStream.range(0, 10)
+                .mapToObj(i -> jobs.call("k" + i, new Job.Count(0)))
+                .toList()
+                .forEach(cluster::await);
+
+        assertThat(found).hasSize(10).containsOnly(false);
+    }
+
+    @Test
+    void oneQuickRunEndsTheEarlyDetachingOfAKey() {
+        cluster.await(jobs.call("bad", new Job.Count(300)));
+        assertThat(List.of(delaysOtherKey(), delaysOtherKey())).containsExactly(false, true);
+    }
+
+    private boolean delaysOtherKey() {
+        CompletableFuture<Integer> slow = jobs.call("bad", new Job.Count(200));
+        CompletableFuture<Integer> other = jobs.call("other", new Job.Count(0));
+        cluster.stage.runFor(100);
+        boolean isDelayed = !other.isDone();
+        cluster.await(slow);
+        return isDelayed;
     }
 
     private void work(String id, long ms) {

@@ -79,7 +79,7 @@ public final class Router implements Sender {
 
     @Override
     public CompletableFuture<Result> send(long hash, byte[] request, boolean command, long timeoutMs) {
-        Call call = new Call(hash, request, command, scheduler.nowMs() + timeoutMs);
+        Call call = new Call(hash, request, command, timeoutMs);
         long group = routes.trustedOwner(hash);
         // A large request has a single attempt, which no outdated route may use up. So its owner is asked first.
         if (ShardIds.isShard(group) && request.length <= Limits.MAX_PAYLOAD_BYTES && !isSearching(hash)) {
@@ -161,6 +161,7 @@ public final class Router implements Sender {
         /** The calls up to this number have been sent to the owner that was found last. */
         private long releasedNumber;
 
+        final KeyPace pace;
         volatile String obstacle = "its group has not answered";
         private final long hash;
         private final long startedMs = scheduler.nowMs();
@@ -168,7 +169,8 @@ public final class Router implements Sender {
         /** Whether a refused command has been answered since the owner was found. */
         private boolean takesCommands;
 
-        Search(long hash, int hops) {
+        Search(long hash, int hops, @Nullable KeyPace earlier) {
+            this.pace = earlier == null ? new KeyPace(scheduler::nowMs) : earlier;
             this.hash = hash;
             this.hops = hops;
         }
@@ -211,6 +213,7 @@ public final class Router implements Sender {
                 takesCommands = false;
                 release(asked);
             } else {
+                pace.reset();
                 pauseAndAsk(hops % HOPS_PER_MAP == 0 ? ShardIds.MAP_GROUP : next);
             }
         }
@@ -222,7 +225,7 @@ public final class Router implements Sender {
                         + " backup, or run flotilla shards --accept-loss to serve it empty"));
             } else if (Failures.isUnanswered(failure) || (askedMap && failure instanceof FlotillaException.Busy)) {
                 obstacle = Failures.describe(failure);
-
+                pace.reset();
                 pauseAndAsk(askedMap ? routes.likelyOwner(hash) : ShardIds.MAP_GROUP);
             } else {
                 failAll(failure);
@@ -245,9 +248,10 @@ public final class Router implements Sender {
                     scheduler.schedule(0, () -> release(owner)); // callers must not keep this thread for ever
                     return;
                 }
-                if (remove(next)) {
+                if (remove(next) && !next.failIfTooLate(pace)) {
                     releasedNumber = next.number;
-                    next.hops = hops;
+                    next.hops = takesCommands && pace.isKnown() ? 0 : hops; // a key that answers needs no backoff
+                    next.pace = pace;
                     if (next.isRefusedCommand && !takesCommands) {
                         probe(next, owner);
                         return;
@@ -266,6 +270,7 @@ public final class Router implements Sender {
             reads.stream().filter(this::remove).forEach(read -> read.send(owner));
             CompletableFuture<Boolean> answered = new CompletableFuture<>();
             command.probe = answered;
+            pace.onRefused(command.result);
             command.send(owner);
             var unused = answered.thenAccept(isAnswered -> scheduler.schedule(0, () -> {
                 if (isAnswered) {
@@ -314,6 +319,10 @@ public final class Router implements Sender {
         /** The questions of its searches so far, which lengthen the pauses of the next. */
         int hops;
 
+        /** From its last search, because the searches of a busy key end whenever all its calls are in flight. */
+        @Nullable
+        KeyPace pace;
+
         boolean isRefusedCommand;
         /** While its search waits for it: completes with whether the owner has answered it. */
         volatile CompletableFuture<Boolean> probe = NO_PROBE;
@@ -321,17 +330,32 @@ public final class Router implements Sender {
         final boolean command;
         private final long hash;
         private final byte[] request;
+        private final long timeoutMs;
         private final long deadlineMs;
         /** Doubles after each failure, so that a slow group still gets the command. */
         private long leaderTimeoutMs = FIRST_LEADER_TIMEOUT_MS;
 
         private boolean hasWaited;
 
-        Call(long hash, byte[] request, boolean command, long deadlineMs) {
+        Call(long hash, byte[] request, boolean command, long timeoutMs) {
             this.hash = hash;
             this.request = request;
             this.command = command;
-            this.deadlineMs = deadlineMs;
+            this.timeoutMs = timeoutMs;
+            this.deadlineMs = scheduler.nowMs() + timeoutMs;
+        }
+
+        boolean failIfTooLate(KeyPace known) {
+            long leftMs = deadlineMs - scheduler.nowMs();
+            boolean isTooLate = command && known.isTooLate(result, leftMs, timeoutMs);
+            if (isTooLate) {
+                fail(new FlotillaException.DeadlineExceeded(
+                        Outcome.NOT_APPLIED,
+                        Envelope.describeKey(request, hash) + " was not served in time: it has a backlog, and the"
+                                + " remaining " + leftMs
+                                + " ms are too short for its slow handler; call it less often"));
+            }
+            return isTooLate;
         }
 
         void send(long group) {
@@ -416,11 +440,14 @@ public final class Router implements Sender {
             boolean isNew;
             synchronized (Router.this) {
                 isNew = !searches.containsKey(hash);
-                search = searches.computeIfAbsent(hash, unused -> new Search(hash, hops));
+                search = searches.computeIfAbsent(hash, unused -> new Search(hash, hops, pace));
                 search.waiting.put(number, this);
                 if (obstacle != null) {
                     search.obstacle = obstacle;
                 }
+            }
+            if (isRefusedCommand) {
+                search.pace.onRefused(result);
             }
             if (isFirstWait || scheduler.nowMs() >= deadlineMs) {
                 watchDeadline();

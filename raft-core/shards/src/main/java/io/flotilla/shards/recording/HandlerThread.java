@@ -4,8 +4,10 @@ import io.flotilla.FlotillaException;
 import io.flotilla.request.EngineThreads;
 import io.flotilla.request.TaskThread;
 import io.flotilla.shards.format.RowKeys;
+import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.MDC;
 
 /** Marks a thread while it runs a handler, and resets what the handler has changed on it. */
 public final class HandlerThread {
@@ -20,6 +22,7 @@ public final class HandlerThread {
     private final @Nullable ClassLoader loader = thread.getContextClassLoader();
     private final @Nullable TaskThread taskThread = EngineThreads.taskThread();
     private final boolean wasInterrupted = thread.isInterrupted();
+    private final @Nullable Map<String, String> mdc = MDC.getCopyOfContextMap();
 
     private HandlerThread(byte[] key, Predicate<Object> reachesOwnService) {
         this.key = key;
@@ -68,5 +71,9 @@ public final class HandlerThread {
             thread.setPriority(priority);
         }
         thread.setContextClassLoader(loader);
+        MDC.clear();
+        if (mdc != null) {
+            MDC.setContextMap(mdc);
+        }
     }
 }

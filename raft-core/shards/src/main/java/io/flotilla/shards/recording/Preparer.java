@@ -54,6 +54,7 @@ public final class Preparer {
     private final FinishedCalls finished;
     private final TimerOrder timerOrder;
     private final RefusedCommands refused;
+    private final KeyTurns turns;
     private final Runnable onSlowTimer;
     private long term;
     private long lastTicket;
@@ -72,9 +73,10 @@ public final class Preparer {
         this.application = application;
         this.watch = watch;
         this.slowCalls = host.slowCalls();
-        this.finished = new FinishedCalls(slowCalls);
-        this.timerOrder = new TimerOrder(slowCalls, finished);
         this.refused = new RefusedCommands(watch::nowMs);
+        this.turns = new KeyTurns(watch::nowMs);
+        this.finished = new FinishedCalls(slowCalls, watch::nowMs, turns, refused);
+        this.timerOrder = new TimerOrder(slowCalls, finished);
         this.onSlowTimer = onSlowTimer;
         this.runner = new CallRunner(group, watch, host, finished);
         this.wallClockMs = wallClockMs;
@@ -202,7 +204,7 @@ public final class Preparer {
             } else if (isRepetition) {
                 draft.entry.add(partition, partition.finish(digest, NOTHING), null);
             } else {
-                long session = idRow != null || position == null ? 0 : position.session();
+                long session = position == null ? 0 : position.session();
                 Input input = new Input(term, CallWatch.Kind.COMMAND, header.key(), idRow, payload, session, null);
                 draft.record(input, partition, digest, own -> application.call(payload, own));
             }
@@ -289,6 +291,9 @@ public final class Preparer {
             Draft draft = new Draft(DueTimers.maxCommandBytes(limit), due::command);
             for (DueTimers.Step step = due.next(); step != null && draft.hasRoom(); step = due.next()) {
                 RecordedTimers.Due timer = step.timer();
+                if (waits.getOrDefault(ByteBuffer.wrap(timer.key()), false)) {
+                    continue;
+                }
                 due.list(timer);
                 if (!step.runs()) {
                     draft.entry.skip();
@@ -301,6 +306,8 @@ public final class Preparer {
                     return NOTHING;
                 })) {
                     due.onFailed(timer);
+                } else if (turns.yields(timer.key())) {
+                    waits.put(ByteBuffer.wrap(timer.key()), true);
                 }
             }
             timerOrder.onEntry(false);
@@ -310,7 +317,9 @@ public final class Preparer {
         private boolean timersWait(byte[] key) {
             boolean isRunning = slowCalls.turnOf(key, false) instanceof SlowCalls.Turn.Waits;
             FinishedCalls.Finished result = finished.holds(key, term) ? finished.of(key, term) : null;
-            return result == null ? isRunning : result.input().kind() != CallWatch.Kind.TIMER;
+            return result == null
+                    ? isRunning || turns.yields(key)
+                    : result.input().kind() != CallWatch.Kind.TIMER;
         }
 
         /** Whether a request id or a receipt is stored or pending. */
@@ -344,8 +353,13 @@ public final class Preparer {
                 if (earlier != null && earlier.input().isSame(input)) {
                     finished.remove(earlier);
                     earlier.partition().takePlaceOf(partition);
+                    if (input.kind() != CallWatch.Kind.COMMAND) {
+                        turns.yieldToCommands(input.key(), refused.awaitedForMs(input.key()));
+                    }
                     return add(input, earlier.partition(), digest, earlier.result());
-                } else if (finished.holds(input.key(), term) || turn instanceof SlowCalls.Turn.Waits) {
+                } else if (finished.holds(input.key(), term)
+                        || turn instanceof SlowCalls.Turn.Waits
+                        || hasHadTurn(input)) {
                     onRefused(input);
                     entry.skip();
                     return false;
@@ -355,9 +369,18 @@ public final class Preparer {
                 if (earlier != null) {
                     finished.remove(earlier); // this call may change what that one has read, or replace its timer
                 }
-                Supplier<byte[]> run = () -> runner.run(input, partition, call, () -> endWithout(input));
+                long startMs = watch.nowMs();
+                Supplier<byte[]> run = () -> runner.run(input, partition, call, () -> endWithout(input, startMs));
                 byte[] row = input.kind() == CallWatch.Kind.MESSAGE ? input.hiddenRow() : null;
-                return add(input, partition, digest, row == null ? run.get() : slowFailures.resultOf(row, run));
+                byte[] result = row == null ? run.get() : slowFailures.resultOf(row, run);
+                turns.onRun(input, batch.position(), watch.nowMs() - startMs);
+                return add(input, partition, digest, result);
+            }
+
+            private boolean hasHadTurn(Input input) {
+                return input.kind() == CallWatch.Kind.COMMAND
+                        ? turns.rests(input.key(), batch.position())
+                        : turns.yields(input.key());
             }
 
             void end() {
@@ -377,7 +400,8 @@ public final class Preparer {
             }
 
             /** Runs on the watchdog's thread, while the task's thread is in the handler. */
-            private void endWithout(Input input) {
+            private void endWithout(Input input, long startMs) {
+                turns.onRun(input, batch.position(), watch.nowMs() - startMs);
                 overlay.freeze(input.key());
                 onRefused(input);
                 end();

@@ -234,6 +234,11 @@ public final class Recorder implements ReadView {
         return heldBytes;
     }
 
+    /** About what a closed call retains: its reads, changes and answer, and the writes a second time. */
+    long heapBytes() {
+        return 1_024 + 2 * bytes;
+    }
+
     /** The number of changes, each of which writes a few rows when it is applied. */
     int changeCount() {
         return changes.size();

@@ -19,8 +19,8 @@ final class RunningCall {
     final RevocableView view;
     final Thread thread = Thread.currentThread();
 
-    // Only the watchdog uses these.
-    int checks;
+    // Only the watchdog writes these.
+    volatile int checks;
     long firstHeapBytes;
     boolean loggedHeap;
     boolean loggedHung;

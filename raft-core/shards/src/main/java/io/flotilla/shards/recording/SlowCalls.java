@@ -28,10 +28,15 @@ public final class SlowCalls {
     /** From then on, a call loses its snapshot, and the other calls of its key fail. */
     static final long HUNG_MS = 10_000;
 
+    /** About how long one key may hold its group. */
+    static final long TURN_MS = 250;
+
     private static final Logger LOG = LoggerFactory.getLogger(SlowCalls.class);
     private static final long CHECK_MS = 10;
-    private static final int CHECKS_TO_DETACH = 5;
-    /** A key that was slow before gets less of its group's time. */
+    private static final long CHECKS_TO_DETACH = TURN_MS / CHECK_MS;
+    /** The limit during {@link Crowding}. Shorter calls do not count towards it. */
+    private static final int CHECKS_IN_A_CROWD = 5;
+    /** A key whose last call was slow gets less of its group's time. */
     private static final int CHECKS_TO_DETACH_AGAIN = 2;
 
     private static final int MAX_THREADS = 256;
@@ -62,9 +67,12 @@ public final class SlowCalls {
     private final Set<RunningCall> running = ConcurrentHashMap.newKeySet();
     /** The detached calls, oldest first. Queries of one key may have begun together. The lists are immutable. */
     private final Map<Slot, List<RunningCall>> held = new ConcurrentHashMap<>();
-    /** When each key was last detached, oldest first. Guarded by itself. */
+    /** When each slow key was last detached, oldest first. Guarded by itself. */
     private final Map<Slot, Long> slowAtMs = new LinkedHashMap<>();
 
+    private volatile boolean hasSlowKeys;
+    private final Crowding ofChanges = new Crowding();
+    private final Crowding ofQueries = new Crowding();
     private final AtomicInteger threads = new AtomicInteger();
     private final AtomicBoolean watching = new AtomicBoolean();
 
@@ -126,6 +134,15 @@ public final class SlowCalls {
     /** Frees the key of a call. Requires {@link RunningCall#end}. */
     void remove(RunningCall call) {
         running.remove(call);
+        if (call.isDetached() && call.checks <= CHECKS_TO_DETACH) { // without crowding, it would run in place
+            crowdingOf(call).add(call, call.checks * CHECK_MS, scheduler.nowMs());
+        }
+        if (hasSlowKeys && !isOverLimit(call)) {
+            synchronized (slowAtMs) {
+                slowAtMs.remove(Slot.of(call));
+                hasSlowKeys = !slowAtMs.isEmpty();
+            }
+        }
         if (call.isDetached()) {
             held.computeIfPresent(Slot.of(call), (slot, calls) -> {
                 List<RunningCall> rest =
@@ -168,11 +185,23 @@ public final class SlowCalls {
         return calls;
     }
 
+    private Crowding crowdingOf(RunningCall call) {
+        return call.isQuery() ? ofQueries : ofChanges;
+    }
+
+    private boolean isOverLimit(RunningCall call) {
+        return call.checks > CHECKS_TO_DETACH
+                || (call.checks >= CHECKS_IN_A_CROWD && crowdingOf(call).isCrowded(call.group, scheduler.nowMs()));
+    }
+
+    @SuppressWarnings("NonAtomicVolatileUpdate") // only the watchdog writes
     private void check(RunningCall call, long nowMs) {
         call.checks++;
         HeapGrowth.check(call);
-        boolean isSlow =
-                call.checks > CHECKS_TO_DETACH || (call.checks >= CHECKS_TO_DETACH_AGAIN && wasSlow(Slot.of(call)));
+        if (!call.isDetached() && call.checks >= CHECKS_IN_A_CROWD) {
+            crowdingOf(call).add(call, (call.checks == CHECKS_IN_A_CROWD ? call.checks : 1) * CHECK_MS, nowMs);
+        }
+        boolean isSlow = isOverLimit(call) || (call.checks >= CHECKS_TO_DETACH_AGAIN && wasSlow(Slot.of(call)));
         if (!call.isDetached() && isSlow && threads.get() < maxThreads) {
             call.tryDetach(() -> hold(call, nowMs));
         }
@@ -196,6 +225,7 @@ public final class SlowCalls {
         synchronized (slowAtMs) {
             slowAtMs.remove(slot);
             slowAtMs.put(slot, nowMs);
+            hasSlowKeys = true;
             if (slowAtMs.size() > MAX_REMEMBERED) {
                 slowAtMs.remove(slowAtMs.keySet().iterator().next());
             }

@@ -1,0 +1,92 @@
+package io.flotilla.shards.recording;
+
+import io.flotilla.shards.partition.CallWatch;
+import io.flotilla.statemachine.managed.Preparation;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets a key with long commands take turns with its neighbours. After a turn, the key's waiting commands are refused,
+ * and their repetitions queue behind the neighbours' commands. A key's slow timers and messages likewise take turns
+ * with its commands. Only the owner of the {@link Preparer} uses it, except for {@link #idleMs}.
+ */
+final class KeyTurns {
+    private static final long LONG_MS = 10;
+    /** Long enough to refuse the commands that are queued. */
+    private static final long REST_MS = 10;
+
+    private record Turn(long usedMs, Preparation.@Nullable Position last, long endIdleMs) {}
+
+    private final LongSupplier clockMs;
+    private final Map<ByteBuffer, Turn> turns = new HashMap<>();
+    private final Map<ByteBuffer, Long> commandsWaitUntilMs = new HashMap<>();
+    private final Map<ByteBuffer, Long> othersWaitUntilMs = new HashMap<>();
+    private volatile long busyMs;
+
+    KeyTurns(LongSupplier clockMs) {
+        this.clockMs = clockMs;
+    }
+
+    /** A clock that leaves out the time for which long calls have held the group. */
+    long idleMs() {
+        return clockMs.getAsLong() - busyMs;
+    }
+
+    /** Records that the group has waited for a call, until its return or its detachment. */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // only the owner writes
+    void onRun(FinishedCalls.Input input, Preparation.@Nullable Position position, long tookMs) {
+        if (tookMs >= LONG_MS) {
+            busyMs += tookMs;
+            long idleMs = idleMs();
+            turns.values().removeIf(turn -> idleMs - turn.endIdleMs >= LONG_MS + turn.usedMs);
+            if (input.kind() == CallWatch.Kind.COMMAND) {
+                ByteBuffer key = ByteBuffer.wrap(input.key());
+                turns.put(key, new Turn(usedMs(key, position) + tookMs, position, idleMs));
+            }
+        }
+    }
+
+    /** Whether a command must be refused, because its key has had its turn. */
+    boolean rests(byte[] key, Preparation.@Nullable Position position) {
+        if (!turns.isEmpty() && usedMs(ByteBuffer.wrap(key), position) >= SlowCalls.TURN_MS) {
+            turns.remove(ByteBuffer.wrap(key));
+            delay(commandsWaitUntilMs, key, REST_MS);
+            return true;
+        }
+        return waits(commandsWaitUntilMs, key);
+    }
+
+    /** Makes a key's timers and messages wait for this long. */
+    void yieldToCommands(byte[] key, long ms) {
+        delay(othersWaitUntilMs, key, ms);
+    }
+
+    boolean yields(byte[] key) {
+        return waits(othersWaitUntilMs, key);
+    }
+
+    /** A command that was sent after the answer to the last one has queued behind the neighbours already. */
+    private long usedMs(ByteBuffer key, Preparation.@Nullable Position next) {
+        Turn turn = turns.get(key);
+        Preparation.Position last = turn == null ? null : turn.last;
+        boolean isAnswered = last != null
+                && next != null
+                && last.session() == next.session()
+                && last.sequence() < next.lowestUnanswered();
+        return turn == null || isAnswered ? 0 : Math.max(0, turn.usedMs - (idleMs() - turn.endIdleMs));
+    }
+
+    private void delay(Map<ByteBuffer, Long> untilMs, byte[] key, long ms) {
+        long nowMs = clockMs.getAsLong();
+        untilMs.values().removeIf(endMs -> endMs <= nowMs);
+        untilMs.put(ByteBuffer.wrap(key), nowMs + ms);
+    }
+
+    private boolean waits(Map<ByteBuffer, Long> untilMs, byte[] key) {
+        Long endMs = untilMs.isEmpty() ? null : untilMs.get(ByteBuffer.wrap(key));
+        return endMs != null && clockMs.getAsLong() < endMs;
+    }
+}
