@@ -4,11 +4,12 @@
 # With --serve, runs one server on 127.0.0.1:8080, with its data in ./orders-data. Further arguments are Spring Boot's.
 # With --benchmark, measures the named workloads or all of them, and prints a line of JSON for each.
 # With --warm, measures the named phases or all of them on warm servers. JOPTS replaces the compiler's flags.
-# With --entities, compares the entities with a typed machine, in the same way.
+# With --entities, compares the entities with a typed machine, in the same way. BASELINE names a built checkout
+# whose entities take that machine's place. The phase busy measures keys with slow handlers under a steady load.
 # Data and logs are kept in examples/orders/target/run until the next run.
 set -euo pipefail
 if ! { [ $# = 0 ] || [ "$1" = --benchmark ] || [ "$1" = --warm ] || [ "$1" = --entities ] || [ "$1" = --serve ]; }; then
-  echo "usage: examples/orders.sh [--serve [--NAME=VALUE ...] | --benchmark [rate] [steady] [million] [transfers] [hot] [backlog] [fanout] [groups] [backup] [json] | --warm [small] [rate] [fixed] [large] | --entities [rate] [latency] [hot] [throwing] [slow] [distant] [payments]]" >&2
+  echo "usage: examples/orders.sh [--serve [--NAME=VALUE ...] | --benchmark [rate] [steady] [million] [transfers] [hot] [backlog] [fanout] [groups] [backup] [json] | --warm [small] [rate] [fixed] [large] | --entities [rate] [latency] [hot] [throwing] [slow] [distant] [payments] [busy]]" >&2
   exit 2
 fi
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"

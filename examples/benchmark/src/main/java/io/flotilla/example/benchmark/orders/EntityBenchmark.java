@@ -1,7 +1,9 @@
 package io.flotilla.example.benchmark.orders;
 
 import io.flotilla.example.infrastructure.CpuTimes;
+import java.io.File;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -14,15 +16,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Compares the example's entities with a typed machine that has the same rules, and prints a line of JSON for each
  * phase. Each has its own three servers, with this JVM's flags, and they take turns. Its arguments are an empty
- * directory and the phases.
+ * directory and the phases. If the variable {@code BASELINE} names a built checkout, the servers of its entities take
+ * the typed machine's place. The client is always this checkout's.
  */
 public final class EntityBenchmark {
     private static final List<String> PHASES =
-            List.of("rate", "latency", "hot", "throwing", "slow", "distant", "payments");
+            List.of("rate", "latency", "hot", "throwing", "slow", "distant", "payments", "busy");
+    private static final @Nullable String BASELINE = System.getenv("BASELINE");
     private static final int SECONDS = Integer.getInteger("seconds", 10);
     private static final int WARM_SECONDS = Integer.getInteger("warmup", 60);
     private static final int STEADY_RATE = 1_000;
@@ -45,12 +50,13 @@ public final class EntityBenchmark {
         }
         for (int roundTripMs : new int[] {0, ROUND_TRIP_MS}) {
             List<String> own = phases.stream()
-                    .filter(phase -> !phase.equals("payments") && phase.equals("distant") == (roundTripMs > 0))
+                    .filter(phase -> !phase.equals("payments") && !phase.equals("busy"))
+                    .filter(phase -> phase.equals("distant") == (roundTripMs > 0))
                     .toList();
             if (own.isEmpty()) {
                 continue;
             }
-            try (Shop typed = new Shop(Path.of(args[0], "typed-" + roundTripMs), false, roundTripMs);
+            try (Shop typed = reference(Path.of(args[0], "typed-" + roundTripMs), roundTripMs);
                     Shop entities = new Shop(Path.of(args[0], "entities-" + roundTripMs), true, roundTripMs)) {
                 for (Shop shop : List.of(typed, entities)) {
                     shop.load.closedLoop(
@@ -66,6 +72,21 @@ public final class EntityBenchmark {
                 System.out.println("{\"bench\":\"payments\"," + Payments.measure(shop.load) + "}");
             }
         }
+        if (phases.contains("busy")) {
+            SlowKeyRows.measure(Path.of(args[0], "busy"));
+        }
+    }
+
+    private static Shop reference(Path directory, int roundTripMs) throws IOException {
+        if (BASELINE == null) {
+            return new Shop(directory, false, roundTripMs);
+        }
+        Path target = Path.of(BASELINE, "examples", "benchmark", "target");
+        if (!Files.isDirectory(target.resolve("lib"))) {
+            throw new IOException(target + " has no jars; run examples/benchmark.sh build in " + BASELINE);
+        }
+        String classpath = target.resolve("classes") + File.pathSeparator + target.resolve("lib") + "/*";
+        return new Shop(directory, true, roundTripMs, "-cp", classpath);
     }
 
     private void run(String phase) {
@@ -102,7 +123,8 @@ public final class EntityBenchmark {
             ratios[pair] = ofEntities.value / ofTyped.value;
             pairs.add(String.format(
                     Locale.ROOT,
-                    "{\"typed\":%.1f,\"entities\":%.1f,\"typed_cpu_us\":%d,\"entities_cpu_us\":%d}",
+                    "{\"%1$s\":%2$.1f,\"entities\":%3$.1f,\"%1$s_cpu_us\":%4$d,\"entities_cpu_us\":%5$d}",
+                    BASELINE == null ? "typed" : "baseline",
                     ofTyped.value,
                     ofEntities.value,
                     ofTyped.cpuUs,

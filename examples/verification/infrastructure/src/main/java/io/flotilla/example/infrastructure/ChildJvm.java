@@ -113,8 +113,9 @@ public final class ChildJvm {
         if (!selectsCollector(jvmFlags)) {
             command.add("-XX:+UseSerialGC");
         }
-        command.addAll(List.of(jvmFlags));
-        command.addAll(List.of("-cp", System.getProperty("java.class.path"), main));
+        command.addAll(List.of("-cp", System.getProperty("java.class.path")));
+        command.addAll(List.of(jvmFlags)); // they may replace the class path
+        command.add(main);
         return command;
     }
 
