@@ -45,7 +45,8 @@ import org.agrona.IoUtil;
  * One seed for entities: {@link MoodyAccount}s under resizes, crashes, partitions, full disks, late entries, replica
  * moves, a lasting bug and its fix, a restore and a quorum repair. Every second seed has a {@link WrongOverlay}.
  * Two of three seeds have event handlers, which reply, and fail at random.
- * With {@link #withPauses}, handlers also pause across these faults, and across other calls to their key, and a {@link SlowKeysEpisode} runs through them.
+ * With {@link #withPauses}, handlers also pause across these faults, and across other calls to their key, and a {@link
+ * SlowKeysEpisode} runs through them.
  */
 final class EntityRun extends ShardFaults {
     static final String PIPELINED = "no call of a busy key waits";
