@@ -18,6 +18,7 @@ import java.util.List;
  */
 public final class EntitySchema {
     private static final String REMOVED = ": removed";
+    private static final String BYTE_ORDER_MARK = "\uFEFF";
 
     private EntitySchema() {}
 
@@ -27,7 +28,8 @@ public final class EntitySchema {
      * additions differ, or the file does not exist, the file is written. To accept an incompatible change, delete its
      * lines.
      *
-     * <p>A second file, whose name adds {@code .lists}, names the lists, if there are any. None may become a set.
+     * <p>A second file, whose name adds {@code .lists}, names the lists, if there are any. None may become a set. In
+     * both files, a byte order mark, spaces around a line, blank lines and CRLF change nothing.
      *
      * @throws AssertionError with the lines that no longer hold. The files are then unchanged
      * @throws UncheckedIOException if the file cannot be read or written
@@ -37,7 +39,7 @@ public final class EntitySchema {
         try {
             List<String> committed = read(file);
             List<String> broken = committed.stream()
-                    .filter(line -> !line.isBlank() && !current.contains(line) && !isRemoved(line, current))
+                    .filter(line -> !current.contains(line) && !isRemoved(line, current))
                     .toList();
             if (!broken.isEmpty()) {
                 throw new AssertionError("this build has renamed, retyped or removed what " + file + " lists:\n  "
@@ -74,7 +76,12 @@ public final class EntitySchema {
     }
 
     private static List<String> read(Path file) throws IOException {
-        return Files.exists(file) ? Files.readAllLines(file) : List.of();
+        String text = Files.exists(file) ? Files.readString(file) : "";
+        return text.replace(BYTE_ORDER_MARK, "")
+                .lines()
+                .map(String::strip)
+                .filter(line -> !line.isEmpty())
+                .toList();
     }
 
     private static void write(Path file, List<String> lines) throws IOException {

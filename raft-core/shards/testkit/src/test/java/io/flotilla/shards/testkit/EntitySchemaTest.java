@@ -17,6 +17,8 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @SuppressWarnings("SameNameButDifferent") // each build has its own version of the same record
 class EntitySchemaTest {
@@ -91,6 +93,29 @@ class EntitySchemaTest {
 
         Files.writeString(lists, "");
         EntitySchema.check(Entities.of(new WithSet()), file);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"\uFEFF%s\n", "%s \t\n", "\n%s\n \n", "%s\r\n"})
+    void filesSurviveAnEditor(String lineFormat, @TempDir Path directory) throws IOException {
+        Path file = directory.resolve("entities.schema");
+        Path lists = directory.resolve("entities.schema.lists");
+        EntitySchema.check(Entities.of(new WithList()), file);
+        for (Path each : List.of(file, lists)) {
+            Files.writeString(
+                    each,
+                    String.join(
+                            "",
+                            Files.readAllLines(each).stream()
+                                    .map(lineFormat::formatted)
+                                    .toList()));
+        }
+        String saved = Files.readString(file) + Files.readString(lists);
+
+        EntitySchema.check(Entities.of(new WithList()), file);
+        assertThatThrownBy(() -> EntitySchema.check(Entities.of(new WithSet()), file))
+                .hasMessageContaining("has a set where");
+        assertThat(Files.readString(file) + Files.readString(lists)).isEqualTo(saved);
     }
 
     @Test
