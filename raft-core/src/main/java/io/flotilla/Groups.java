@@ -41,7 +41,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A plain loop over all groups is correct. The host runs 64 to 256 calls of each kind at once, and the others
  * wait in the order of their calls. The timeout includes that wait, so choose one that covers the whole loop. A call
  * that ends while it waits has the outcome {@link Outcome#NOT_APPLIED}: it fails at its deadline, when the host closes,
- * or with {@link FlotillaException.Busy} if the waiting calls take a quarter of {@code maxBytesInMemory}.
+ * or with {@link FlotillaException.Busy} if the waiting calls take a quarter of {@code maxBytesInMemory}. Cancelling
+ * its future, or {@code orTimeout}, drops a waiting call. Changes that name a new member are a kind of their own, but
+ * the changes of one group start in order.
  */
 public interface Groups {
     /**
@@ -471,8 +473,10 @@ public interface Groups {
      *
      * @param target all desired members by host id, including at least one voter and no more witnesses than voters
      * @return the resulting membership. Fails with {@link FlotillaException.DeadlineExceeded}, naming the hosts needed,
-     *     if the timeout expires; the change then stays pending. Fails with {@link FlotillaException.Busy} if a later
-     *     change replaces this one, and with {@link FlotillaException.InvalidRequest} if {@code target} is invalid
+     *     if the timeout expires. A change that has started then stays pending. One that has timed out before its turn
+     *     is not pending, and has the outcome {@link Outcome#NOT_APPLIED}; repeat it. Fails with {@link
+     *     FlotillaException.Busy} if a later change replaces this one, and with {@link
+     *     FlotillaException.InvalidRequest} if {@code target} is invalid
      */
     default CompletableFuture<Membership> reconfigure(long groupId, Map<String, MemberSpec> target, Duration timeout) {
         throw new UnsupportedOperationException();

@@ -5,35 +5,46 @@ import io.flotilla.engine.Engine;
 import io.flotilla.host.calls.CallPacer;
 import io.flotilla.host.calls.RequestIntake;
 import io.flotilla.host.calls.UnfinishedCalls;
+import io.flotilla.model.Member;
+import io.flotilla.model.MemberRole;
+import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEdit;
 import io.flotilla.request.Futures;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Paces the calls that append a membership entry. They share one queue, so the calls for a group keep their order.
- * Thread safe.
+ * Paces the calls that append a membership entry. Additions have their own slots, because each can keep one while a
+ * state is copied. The calls for a group start in their order, and none waits for another to end. Thread safe.
  */
 final class PacedChanges {
     private final Engine engine;
     private final RequestIntake requests;
-    private final CallPacer pacer;
+    private final CallPacer additions;
+    private final CallPacer others;
+    /** By group: completes when all its calls so far have started, or have ended before their turn. */
+    private final Map<Long, CompletableFuture<?>> started = new ConcurrentHashMap<>();
+
     private final UnfinishedCalls unfinished = new UnfinishedCalls();
 
     PacedChanges(Engine engine, RequestIntake requests) {
         this.engine = engine;
         this.requests = requests;
-        this.pacer = new CallPacer(requests, "changes of groups", CallPacer.GROUP_SLOT);
+        this.additions = new CallPacer(requests, "additions of members", CallPacer.GROUP_SLOT);
+        this.others = new CallPacer(requests, "changes of groups", CallPacer.GROUP_SLOT);
     }
 
     /** Sets a feature of a group, or destroys it. {@code change} gets the rest of the timeout. */
     CompletableFuture<@Nullable Void> run(
             long groupId, Duration timeout, Function<Duration, CompletableFuture<@Nullable Void>> change) {
-        return pacer.run(groupId, timeout, change);
+        return inOrder(others, groupId, timeout, () -> false, change);
     }
 
     /** Changes the members. A timeout names the requested hosts that are not connected, and why. */
@@ -42,7 +53,8 @@ final class PacedChanges {
             MembershipEdit edit,
             Duration timeout,
             Function<Duration, CompletableFuture<Membership>> change) {
-        CompletableFuture<Membership> call = pacer.runCopying(
+        CompletableFuture<Membership> call = inOrder(
+                mayAddMember(groupId, edit) ? additions : others,
                 groupId,
                 timeout,
                 () -> copiesState(groupId, edit),
@@ -62,6 +74,55 @@ final class PacedChanges {
     /** Whether a change of that group's members has started here, and has not ended. */
     boolean isChanging(long groupId) {
         return unfinished.contains(groupId);
+    }
+
+    private <T extends @Nullable Object> CompletableFuture<T> inOrder(
+            CallPacer pacer,
+            long groupId,
+            Duration timeout,
+            BooleanSupplier copiesState,
+            Function<Duration, CompletableFuture<T>> change) {
+        CompletableFuture<Boolean> own = new CompletableFuture<>();
+        CompletableFuture<?> earlier;
+        CompletableFuture<?> all;
+        synchronized (started) {
+            earlier = started.get(groupId);
+            all = earlier == null ? own : CompletableFuture.allOf(earlier, own);
+            started.put(groupId, all);
+        }
+        var unused = all.thenRun(() -> started.remove(groupId, all));
+        try {
+            CompletableFuture<T> call = pacer.runAfter(earlier, groupId, timeout, copiesState, left -> {
+                try {
+                    return change.apply(left);
+                } finally {
+                    own.complete(true);
+                }
+            });
+            var unusedEnd = call.whenComplete((result, cause) -> own.complete(true));
+            return call;
+        } catch (RuntimeException e) {
+            own.complete(true);
+            throw e;
+        }
+    }
+
+    /** Whether the change names a host that is not known to be a member, or that still has to catch up. */
+    private boolean mayAddMember(long groupId, MembershipEdit edit) {
+        // An earlier change may be about to remove the host.
+        Membership known =
+                started.containsKey(groupId) || isChanging(groupId) ? null : requests.localMembership(groupId);
+        if (known == null) {
+            return !requestedHosts(edit).isEmpty();
+        }
+        Map<String, MemberSpec> target = edit.targetOf(known);
+        return !requestedHosts(edit).stream()
+                .allMatch(host -> known.members().values().stream()
+                        .anyMatch(member -> member.hostId().equals(host) && hasCaughtUp(member, target.get(host))));
+    }
+
+    private static boolean hasCaughtUp(Member member, @Nullable MemberSpec wanted) {
+        return member.role() == MemberRole.VOTER || (wanted != null && member.role() == wanted.role());
     }
 
     /**

@@ -82,6 +82,7 @@ public final class CallPacer {
     private final Set<Call<?>> running = new LinkedHashSet<>();
 
     private final Set<Call<?>> waiting = new LinkedHashSet<>();
+    /** Also has the calls that still wait for an earlier one. */
     private final TreeSet<Call<?>> byDeadline = new TreeSet<>(
             Comparator.<Call<?>>comparingLong(call -> call.deadlineNs).thenComparingLong(call -> call.number));
     /** Whether a thread is starting a call that has waited. No other call may pass it. */
@@ -117,16 +118,20 @@ public final class CallPacer {
     /** @param obstacles for the message of a call that times out before its turn: empty, or begins with "; " */
     public <T extends @Nullable Object> CompletableFuture<T> run(
             long groupId, Duration timeout, Function<Duration, CompletableFuture<T>> work, Supplier<String> obstacles) {
-        return run(groupId, timeout, work, obstacles, () -> false);
+        return run(groupId, timeout, work, obstacles, () -> false, null);
     }
 
-    /** @param copiesState is asked each time that the slot expires, under this pacer's lock, so it must not block */
-    public <T extends @Nullable Object> CompletableFuture<T> runCopying(
+    /**
+     * @param after the call joins the queue only when this completes, and holds up no other until then; null for now
+     * @param copiesState is asked each time that the slot expires, under this pacer's lock, so it must not block
+     */
+    public <T extends @Nullable Object> CompletableFuture<T> runAfter(
+            @Nullable CompletableFuture<?> after,
             long groupId,
             Duration timeout,
             BooleanSupplier copiesState,
             Function<Duration, CompletableFuture<T>> work) {
-        return run(groupId, timeout, work, () -> "", copiesState);
+        return run(groupId, timeout, work, () -> "", copiesState, after);
     }
 
     private <T extends @Nullable Object> CompletableFuture<T> run(
@@ -134,14 +139,15 @@ public final class CallPacer {
             Duration timeout,
             Function<Duration, CompletableFuture<T>> work,
             Supplier<String> obstacles,
-            BooleanSupplier copiesState) {
+            BooleanSupplier copiesState,
+            @Nullable CompletableFuture<?> after) {
         long timeoutNs = Request.timeoutNs(timeout);
         if (requests.refusal(timeoutNs) != null) {
             return work.apply(timeout); // it fails with its own error
         }
         Call<T> call = new Call<>(groupId, requests.nowNs() + timeoutNs, work, obstacles);
         call.copiesState = copiesState;
-        if (tryTakeSlotAtOnce(call)) {
+        if (after == null && tryTakeSlotAtOnce(call)) {
             CompletableFuture<T> result = null;
             try {
                 result = work.apply(timeout);
@@ -155,7 +161,13 @@ public final class CallPacer {
                     new FlotillaException.Busy("the calls that wait for their turn have reached the memory limit"
                             + describeQueue() + "; wait for some of them"));
         }
-        enqueue(call);
+        enqueue(call, after == null);
+        if (after != null) {
+            var unused = after.thenRun(() -> {
+                admit(call);
+                startWaiting();
+            });
+        }
         armAlarm();
         return call;
     }
@@ -218,10 +230,18 @@ public final class CallPacer {
                 : running.iterator().next().slotFromNs + Math.max(minSlotNs, EXPIRY_FACTOR * typicalNs);
     }
 
-    private synchronized void enqueue(Call<?> call) {
+    private synchronized void enqueue(Call<?> call, boolean isAdmitted) {
         call.number = ++lastNumber;
-        waiting.add(call);
         byDeadline.add(call);
+        if (isAdmitted) {
+            waiting.add(call);
+        }
+    }
+
+    private synchronized void admit(Call<?> call) {
+        if (byDeadline.contains(call)) { // it may have timed out
+            waiting.add(call);
+        }
     }
 
     private void dequeue(Call<?> call) {
@@ -302,10 +322,11 @@ public final class CallPacer {
     private void armAlarm() {
         long atNs;
         synchronized (this) {
-            if (waiting.isEmpty()) {
+            if (byDeadline.isEmpty()) {
                 return;
             }
-            atNs = Math.min(byDeadline.first().deadlineNs, nextSlotNs(requests.nowNs()));
+            long deadlineNs = byDeadline.first().deadlineNs;
+            atNs = waiting.isEmpty() ? deadlineNs : Math.min(deadlineNs, nextSlotNs(requests.nowNs()));
         }
         alarm.ringBy(atNs);
     }

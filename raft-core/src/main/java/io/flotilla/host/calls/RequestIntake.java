@@ -14,6 +14,7 @@ import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.host.replicas.ReplicaLifecycle;
 import io.flotilla.host.replicas.ReplicaStarter;
 import io.flotilla.model.EntryKind;
+import io.flotilla.model.Membership;
 import io.flotilla.replica.MembershipTargets;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ReplicaStatus;
@@ -214,6 +215,12 @@ public final class RequestIntake implements RequestPort {
     public boolean isLeaderless(long groupId) {
         ReplicaHandle handle = replicas.member(groupId);
         return handle != null && handle.leader().replicaId() == 0;
+    }
+
+    /** The membership that the group's local replica knows; null if there is no such replica. */
+    public @Nullable Membership localMembership(long groupId) {
+        ReplicaHandle handle = replicas.member(groupId);
+        return handle == null ? null : handle.status().membership();
     }
 
     private boolean isOperating() {

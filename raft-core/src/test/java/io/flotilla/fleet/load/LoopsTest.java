@@ -13,12 +13,14 @@ import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.fleet.Fleet;
+import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
 import io.flotilla.sim.Setting;
 import io.flotilla.sim.Shape;
 import io.flotilla.sim.Stage;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 import java.util.stream.IntStream;
@@ -135,6 +137,53 @@ class LoopsTest {
                 List.of(fleet.host(1).sessions().propose(GROUPS, COMMAND, SHORT), groups.snapshot(GROUPS, SHORT));
 
         others.forEach(fleet::await);
+    }
+
+    @Test
+    void additionsDelayNoOtherChangeOfAnotherGroup() {
+        fleet.stage.start("h4");
+        for (long group = 1; group <= GROUPS - 4; group++) {
+            var unused = groups.addMember(group, "h4", "", LONG);
+        }
+        // This call waits for its group's addition, and must hold up no other group meanwhile.
+        CompletableFuture<?> behindItsGroup = groups.removeMember(GROUPS - 4, "h3", LONG);
+
+        List.<CompletableFuture<?>>of(
+                        groups.destroy(GROUPS, SHORT),
+                        groups.removeMember(GROUPS - 1, "h3", SHORT),
+                        groups.setLease(GROUPS - 2, Duration.ofMillis(500), SHORT),
+                        groups.reconfigure(
+                                GROUPS - 3, Map.of("h1", MemberSpec.voter(""), "h2", MemberSpec.voter("")), SHORT))
+                .forEach(fleet::await);
+
+        assertThat(behindItsGroup).isNotDone();
+    }
+
+    @Test
+    void changeWaitsForTheStartOfItsGroupsAdditionAndNotForItsEnd() {
+        CompletableFuture<Membership> added = addToAll(LONG).get(GROUPS - 1);
+        CompletableFuture<?> expired = groups.removeMember(GROUPS, "h3", Duration.ofMillis(100));
+        CompletableFuture<Membership> removed = groups.removeMember(GROUPS, "h4", LONG);
+
+        assertThat(fleet.failure(expired)).hasMessageContaining("before its turn");
+        assertThat(removed).isNotDone();
+        assertThat(fleet.await(removed).all().values()).containsExactlyInAnyOrder("h1", "h2", "h3");
+        assertThat(fleet.failure(added)).isInstanceOf(FlotillaException.Busy.class);
+    }
+
+    @Test
+    void changeThatTimesOutIsPendingUnlessItWasNotApplied() {
+        List<CompletableFuture<Membership>> added = addToAll(Duration.ofMillis(600));
+        fleet.stage.runFor(5_000);
+
+        assertThat(groupsWithLearner()).isBetween((long) SLOTS, GROUPS - 1L);
+        fleet.ids()
+                .forEach(group -> assertThat(fleet.failure(added.get((int) group - 1)))
+                        .isInstanceOfSatisfying(
+                                FlotillaException.DeadlineExceeded.class,
+                                failure -> assertThat(
+                                                groups.info(group).membership().hasHost("h4"))
+                                        .isEqualTo(failure.outcome() != Outcome.NOT_APPLIED)));
     }
 
     @Test
