@@ -66,7 +66,7 @@ public final class RowJson<T> {
     }
 
     /**
-     * @param replaced the row that this one replaces; null for none
+     * @param replaced the row whose unknown fields this one keeps; null for none
      * @throws JsonCodecException also if {@code replaced} may have a renamed field
      */
     @SuppressWarnings("unchecked") // readUnknown has made the map
@@ -75,7 +75,19 @@ public final class RowJson<T> {
                 new Row(value, replaced == null ? Map.of() : (Map<String, String>) unknown.decode(replaced)));
     }
 
-    /** @param onLaterField gets the refusal of {@link #encodeInPlaceOf} for this row, if there is one */
+    /**
+     * The fields of a row that this build does not know, and that are not null.
+     *
+     * @throws JsonCodecException if the row may have a renamed field
+     */
+    @SuppressWarnings("unchecked") // readUnknown has made the map
+    public Set<String> unknownFieldsOf(byte[] json) {
+        Map<String, String> found = (Map<String, String>) unknown.decode(json);
+        found.values().removeIf("null"::equals);
+        return found.keySet();
+    }
+
+    /** @param onLaterField is called if the row has {@linkplain #unknownFieldsOf unknown fields} */
     public T decode(byte[] json, Consumer<JsonCodecException> onLaterField) {
         try {
             return type.cast(strict.decode(json));
@@ -97,7 +109,9 @@ public final class RowJson<T> {
      * Encodes a row of a collection. Its key may stand for something else by now, so it keeps no field of the old row.
      *
      * @throws JsonCodecException also if {@code replaced} has a later build's field that is not null
+     * @deprecated an unknown field refuses no call; use {@link #encode}
      */
+    @Deprecated
     public byte[] encodeInPlaceOf(T value, byte @Nullable [] replaced) {
         if (replaced != null) {
             var unused = withoutUnknown.decode(replaced);

@@ -27,7 +27,11 @@ public interface Context<S extends Record> extends View<S> {
      */
     void delete();
 
-    /** Adds or replaces a row. */
+    /**
+     * Adds or replaces a row. Stored rows can have fields that this build does not know. The row keeps those of the row
+     * from which this very instance was read, among the same rows. Otherwise it keeps those of its key, if this call
+     * has read the key and has not removed it. So {@link #remove} a row before you give its key to something else.
+     */
     <T extends Record> void put(Rows<T> rows, String key, T value);
 
     /** Removes a row, if it exists. */

@@ -43,15 +43,14 @@ final class EntityMachine implements LeaderMachine {
         Target target = targetOf(partition.key());
         Object command = decode(target.kind.requests, payload);
         Handler handler = handlerOf(target, command, Handler.Role.COMMAND);
-        return handler.encodeAnswer(handler.call(target.entity, command, contextOf(target, partition)));
+        return handler.encodeAnswer(run(handler, target, command, partition));
     }
 
     @Override
     public void receive(byte[] payload, Recorder partition) throws Exception {
         Target target = targetOf(partition.key());
         Object message = decode(target.kind.messages, payload);
-        Objects.requireNonNull(target.kind.handlerOf(message.getClass()))
-                .call(target.entity, message, contextOf(target, partition));
+        run(Objects.requireNonNull(target.kind.handlerOf(message.getClass())), target, message, partition);
     }
 
     @Override
@@ -69,7 +68,7 @@ final class EntityMachine implements LeaderMachine {
         if (handler == null) {
             throw UnhandledReturns.lackOfHandler();
         }
-        handler.call(sender.entity, new Returned<>(message, rejecter.id, reason.code()), contextOf(sender, partition));
+        run(handler, sender, new Returned<>(message, rejecter.id, reason.code()), partition);
     }
 
     @Override
@@ -117,8 +116,12 @@ final class EntityMachine implements LeaderMachine {
         return 0;
     }
 
-    private Context<?> contextOf(Target target, Recorder partition) {
-        return new RecordedContext<>(target.kind, target.entity, target.id, partition, this::serves);
+    private @Nullable Object run(Handler handler, Target target, Object input, Recorder partition) throws Exception {
+        RecordedContext<?> context =
+                new RecordedContext<>(target.kind, target.entity, target.id, partition, this::serves);
+        Object answer = handler.call(target.entity, input, context);
+        context.end();
+        return answer;
     }
 
     private boolean serves(KindModel kind) {

@@ -1,34 +1,19 @@
 package io.flotilla.entities;
 
 import io.flotilla.json.EntityJson;
-import io.flotilla.json.JsonCodecException;
 import io.flotilla.shards.SortKey;
 import io.flotilla.shards.partition.OutsideLimits;
 import io.flotilla.shards.recording.Recorder;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Arrays;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** The {@link Context} of one call on the leader. */
 final class RecordedContext<S extends Record> extends StoredView<S> implements Context<S> {
     private final Recorder partition;
     private final Predicate<KindModel> isServed;
-
-    /** Why a row that this call has read must not be copied; null if there is no such row. */
-    private @Nullable JsonCodecException partlyRead;
-
-    private Set<Class<?>> partlyReadTypes = Set.of();
-
-    /** The first row that this call has read, apart from the state. */
-    private byte @Nullable [] firstRead;
-
-    private boolean hasReadSeveral;
+    private final UnknownFields unknownFields = new UnknownFields();
 
     /** @param isServed whether the service has a kind */
     RecordedContext(KindModel kind, Entity<S> entity, String id, Recorder partition, Predicate<KindModel> isServed) {
@@ -45,7 +30,7 @@ final class RecordedContext<S extends Record> extends StoredView<S> implements C
     @Override
     public S set(S state) {
         Objects.requireNonNull(state, "the state; call delete() to remove it");
-        requireNoPartialRowIn(state);
+        unknownFields.onCopied(state, null);
         byte[] json = ofStored(() -> stateJson().encode(state, storedState()));
         partition.put(STATE, json);
         onChanged(json, state);
@@ -54,7 +39,7 @@ final class RecordedContext<S extends Record> extends StoredView<S> implements C
 
     @Override
     public void delete() {
-        requireWholeReads();
+        unknownFields.onDeleted();
         partition.clear();
         onChanged(null, null);
     }
@@ -63,49 +48,30 @@ final class RecordedContext<S extends Record> extends StoredView<S> implements C
     public <T extends Record> void put(Rows<T> rows, String key, T value) {
         Objects.requireNonNull(value, "the value of a row; call remove() to remove it");
         byte[] row = declared(rows).storedKey(key);
-        // A call that has read only this row updates it. Any other call may give its key to something else.
-        boolean isUpdate = !hasReadSeveral && Arrays.equals(firstRead, row);
-        if (!isUpdate) {
-            requireWholeReads();
-        }
         byte[] replaced = partition.get(row);
-        partition.put(
-                row,
-                ofStored(() ->
-                        isUpdate ? rows.json.encode(value, replaced) : rows.json.encodeInPlaceOf(value, replaced)));
+        partition.put(row, ofStored(() -> unknownFields.encode(rows, row, value, replaced)));
+    }
+
+    @Override
+    void onRead(byte[] row) {
+        unknownFields.onRead(row);
     }
 
     @Override
     <T extends Record> T decodeRow(Rows<T> rows, byte[] row, byte[] json) {
-        if (firstRead == null) {
-            firstRead = row;
-        }
-        hasReadSeveral |= !Arrays.equals(firstRead, row);
-        return rows.json.decode(json, refusal -> {
-            partlyRead = refusal;
-            partlyReadTypes = Stream.concat(partlyReadTypes.stream(), Stream.of(rows.type))
-                    .collect(Collectors.toUnmodifiableSet());
-        });
+        return unknownFields.decode(rows, row, json);
     }
 
-    /** The call could store what it has read under another key, without the fields of a later build. */
-    private void requireWholeReads() {
-        JsonCodecException refusal = partlyRead;
-        if (refusal != null) {
-            throw unsupported(refusal);
-        }
-    }
-
-    private void requireNoPartialRowIn(Object record) {
-        if (!partlyReadTypes.isEmpty() && EntityJson.mayContain(record.getClass(), partlyReadTypes)) {
-            requireWholeReads();
-        }
+    /** Called when the handler has returned. */
+    void end() {
+        unknownFields.logDropped(kind);
     }
 
     @Override
     public void remove(Rows<?> rows, String key) {
-        requireWholeReads();
-        partition.delete(declared(rows).storedKey(key));
+        byte[] row = declared(rows).storedKey(key);
+        partition.delete(row);
+        unknownFields.onRemoved(row);
     }
 
     @Override
@@ -120,7 +86,7 @@ final class RecordedContext<S extends Record> extends StoredView<S> implements C
 
     @Override
     public void setTimer(String name, Message message, Duration delay) {
-        requireNoPartialRowIn(message);
+        unknownFields.onCopied(message, null);
         partition.setTimer(timerOf(name, message.getClass()), delay, kind.encodeMessage(message));
     }
 
@@ -146,7 +112,7 @@ final class RecordedContext<S extends Record> extends StoredView<S> implements C
 
     @Override
     public void emit(Event event) {
-        requireNoPartialRowIn(event);
+        unknownFields.onCopied(event, null);
         partition.emit(kind.encodeEvent(event));
     }
 
@@ -155,7 +121,7 @@ final class RecordedContext<S extends Record> extends StoredView<S> implements C
             throw new IllegalArgumentException(
                     "this service has no entity " + receiver.type.getName() + "; add it to Entities.of");
         }
-        requireWholeReads();
+        unknownFields.onCopied(message, null);
         partition.send(receiver.keyOf(id, OutsideLimits::new), receiver.encodeMessage(message));
     }
 

@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.flotilla.json.RowJson;
 import io.flotilla.shards.format.Names;
 import io.flotilla.shards.partition.OutsideLimits;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * A sorted collection of records that each id of an entity has beside its state. A change logs only its row. Declare it
@@ -26,6 +28,8 @@ public final class Rows<T extends Record> {
     final String name;
     final Class<T> type;
     final RowJson<T> json;
+    /** The unknown fields whose loss the log has reported. */
+    final Set<String> loggedFields = ConcurrentHashMap.newKeySet();
 
     private Rows(String name, Class<T> type) {
         this.name = KindModel.requireName("the name of rows", name);

@@ -62,6 +62,7 @@ class StoredView<S extends Record> implements View<S> {
     @Override
     public final <T extends Record> Optional<T> get(Rows<T> collection, String key) {
         byte[] row = declared(collection).storedKey(key);
+        onRead(row);
         return Optional.ofNullable(rows.get(row)).map(json -> ofStored(() -> decodeRow(collection, row, json)));
     }
 
@@ -90,6 +91,9 @@ class StoredView<S extends Record> implements View<S> {
                         ofStored(() -> decodeRow(collection, row.key(), row.value()))))
                 .toList();
     }
+
+    /** The call asks for a row, which may not exist. */
+    void onRead(byte[] row) {}
 
     <T extends Record> T decodeRow(Rows<T> collection, byte[] row, byte[] json) {
         return collection.json.decode(json);

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.FlotillaException.InvalidRequest;
 import io.flotilla.FlotillaException.Rejected;
 import io.flotilla.FlotillaException.RequestIdReused;
-import io.flotilla.FlotillaException.Unsupported;
 import io.flotilla.shards.EventSink;
 import io.flotilla.shards.ShardService;
 import java.util.ArrayList;
@@ -198,14 +197,13 @@ class EntityRulesTest {
     }
 
     @Test
-    void olderBuildUpdatesOnlyTheOneRowThatItHasRead() {
+    void olderBuildUpdatesARowAfterReadingSeveral() {
         Builds service = new Builds(new Newer());
         service.client(Newer.class).call("f", new Book("1A", "P1")).join();
         service.client(Newer.class).call("f", new Book("2A", null)).join();
         service.deploy(new Older());
 
-        assertFails(service.client(Older.class).call("f", new Rename("2A", "1A")), Unsupported.class);
-        service.client(Older.class).call("f", new Rename("1A", "1A")).join();
+        service.client(Older.class).call("f", new Rename("2A", "1A")).join();
 
         service.deploy(new Newer());
         assertThat(service.client(Newer.class).query("f", new Get()))
@@ -213,18 +211,21 @@ class EntityRulesTest {
     }
 
     @Test
-    void olderBuildMovesAndReplacesNoRowThatUsesALaterField() {
+    void olderBuildMovesALaterFieldWithItsRow() {
         Builds service = new Builds(new Newer());
         service.client(Newer.class).call("f", new Book("1A", "P1")).join();
         service.client(Newer.class).call("f", new Book("2A", null)).join();
         service.deploy(new Older());
         EntityClient<Older> flights = service.client(Older.class);
 
-        assertFails(flights.call("f", new Reseat("1A", "9C")), Unsupported.class)
-                .hasMessageContaining("[passport]");
-        assertFails(flights.call("f", new Book("1A", null)), Unsupported.class);
-        flights.call("f", new Reseat("2A", "9C")).join();
-        assertThat(flights.query("f", new Get())).isCompletedWithValue("[1A, 9C]");
+        flights.call("f", new Reseat("1A", "9C")).join();
+        flights.call("f", new Book("1A", null)).join();
+        assertThat(flights.query("f", new Get())).isCompletedWithValue("[1A, 2A, 9C]");
+        flights.call("f", new Reseat("9C", "1A")).join();
+
+        service.deploy(new Newer());
+        assertThat(service.client(Newer.class).query("f", new Get()))
+                .isCompletedWithValue("Seat[name=Ada, passport=P1]");
     }
 
     @Kind("show")
