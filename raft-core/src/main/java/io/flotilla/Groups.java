@@ -42,8 +42,8 @@ import org.jspecify.annotations.Nullable;
  * wait in the order of their calls. The timeout includes that wait, so choose one that covers the whole loop. A call
  * that ends while it waits has the outcome {@link Outcome#NOT_APPLIED}: it fails at its deadline, when the host closes,
  * or with {@link FlotillaException.Busy} if the waiting calls take a quarter of {@code maxBytesInMemory}. Cancelling
- * its future, or {@code orTimeout}, drops a waiting call. Changes that name a new member are a kind of their own, but
- * the changes of one group start in order.
+ * its future drops a waiting call. Changes that name a new member are a kind of their own, but the changes of one group
+ * start in order.
  */
 public interface Groups {
     /**

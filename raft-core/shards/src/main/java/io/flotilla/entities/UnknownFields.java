@@ -19,7 +19,12 @@ final class UnknownFields {
     private static final Logger LOG = LoggerFactory.getLogger(Entities.class);
 
     /** A row as it was stored. */
-    private record Source(Rows<?> rows, ByteBuffer json) {}
+    private record Source(Rows<?> rows, ByteBuffer json) {
+        @SuppressWarnings("ByteBufferBackingArray") // the buffer wraps a whole array
+        byte[] bytes() {
+            return json.array();
+        }
+    }
 
     private final IdentityHashMap<Record, Source> byInstance = new IdentityHashMap<>(2);
     /** The keys that the call has read, and has not removed since. */
@@ -50,13 +55,13 @@ final class UnknownFields {
         Source source = isOwn ? own : readKeys.contains(ByteBuffer.wrap(row)) ? old : null;
         if (old != null
                 && !old.equals(source)
-                && !rows.json.unknownFieldsOf(old.json.array()).isEmpty()) {
+                && !rows.json.unknownFieldsOf(old.bytes()).isEmpty()) {
             replacedOrCopied.add(old);
         }
         if (!isOwn && !partlyRead.isEmpty()) {
             onCopied(value, rows);
         }
-        byte[] json = rows.json.encode(value, source == null ? null : source.json.array());
+        byte[] json = rows.json.encode(value, source == null ? null : source.bytes());
         if (source != null && !partlyRead.isEmpty()) {
             kept.add(source);
         }
@@ -92,7 +97,7 @@ final class UnknownFields {
     void logDropped(KindModel kind) {
         replacedOrCopied.removeAll(kept);
         for (Source source : replacedOrCopied) {
-            for (String field : source.rows.json.unknownFieldsOf(source.json.array())) {
+            for (String field : source.rows.json.unknownFieldsOf(source.bytes())) {
                 if (source.rows.loggedFields.add(field)) {
                     LOG.warn(
                             "a call of kind {} has replaced, removed or copied one of the rows \"{}\" without its value"

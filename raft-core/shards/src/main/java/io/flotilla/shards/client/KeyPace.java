@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
  * Estimates how long a busy key needs for a command. Without that, the oldest command of a backlog would always expire
  * in its handler. It times only the oldest refused command, which is the one that may have started. Thread safe.
  */
+@SuppressWarnings("UndefinedEquals") // the future of a command equals only itself
 final class KeyPace {
     /** A command can also wait for the rest of its key's turn at the leader. */
     private static final long TURN_MS = 300;
