@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * the slot if it stops, or to a transfer that its group needs for a quorum. Peers take turns, so the many transfers of
  * one peer do not keep out another peer. Thread safe.
  *
- * <p>A small snapshot costs a round trip rather than bandwidth, so small ones can have slots of their own. A receiver's
- * number of those follows the link, because on a thin one their requests would wait for each other until they time out.
+ * <p>A small snapshot costs a round trip rather than bandwidth, so small ones can have slots of their own. A receiver
+ * limits their bytes to a window that follows the link. On a thin one, their requests would otherwise time out.
  */
 public final class SnapshotSlots {
     /** The timeout for one chunk. A transfer that has not advanced for this long has given up its attempt. */
@@ -25,39 +25,42 @@ public final class SnapshotSlots {
     private static final long SMALL_BYTES = 256 << 10;
 
     private static final int MAX_SMALL = 64;
-    /** The slots grow while transfers end within this time, and shrink otherwise. */
+    private static final long MIN_WINDOW_BYTES = 64 << 10;
+    /** The window grows while transfers end within this time, and halves otherwise. */
     private static final long TARGET_NS = 1_000_000_000L;
 
-    private record Slot(Object owner, boolean needed, long advancedNs) {}
+    private record Slot(Object owner, long bytes, boolean needed, long advancedNs) {}
 
-    private final int minCount;
-    private final int maxCount;
+    private final int count;
+    /** Further slots, up to {@link #MAX_SMALL}, must fit into the window. 0 if there are none. */
+    private final long maxWindowBytes;
+
     private final @Nullable SnapshotSlots small;
-    private int count;
+    private long windowBytes;
     private final List<Slot> taken = new ArrayList<>();
     /** The time of each waiting peer's last refusal, in the order of their turns. */
     private final Map<String, Long> waitingPeers = new LinkedHashMap<>();
 
     public SnapshotSlots(int count) {
-        this(count, count, null);
+        this(count, 0, null);
     }
 
-    private SnapshotSlots(int minCount, int maxCount, @Nullable SnapshotSlots small) {
-        this.minCount = minCount;
-        this.maxCount = maxCount;
+    private SnapshotSlots(int count, long maxWindowBytes, @Nullable SnapshotSlots small) {
+        this.count = count;
+        this.maxWindowBytes = maxWindowBytes;
         this.small = small;
-        this.count = minCount;
+        resize(0);
     }
 
     public static SnapshotSlots outgoing(SnapshotLimits limits) {
-        return new SnapshotSlots(
-                limits.sent(), limits.sent(), hasDefaultCounts(limits) ? new SnapshotSlots(MAX_SMALL) : null);
+        return new SnapshotSlots(limits.sent(), 0, hasDefaultCounts(limits) ? new SnapshotSlots(MAX_SMALL) : null);
     }
 
-    public static SnapshotSlots incoming(SnapshotLimits limits) {
+    /** @param maxSmallBytes bounds the memory for the chunks of small snapshots */
+    public static SnapshotSlots incoming(SnapshotLimits limits, long maxSmallBytes) {
         int count = limits.taken();
         return new SnapshotSlots(
-                count, count, hasDefaultCounts(limits) ? new SnapshotSlots(count, MAX_SMALL, null) : null);
+                count, 0, hasDefaultCounts(limits) ? new SnapshotSlots(count, maxSmallBytes, null) : null);
     }
 
     /** Counts that the application has chosen hold for all snapshots. */
@@ -76,25 +79,34 @@ public final class SnapshotSlots {
      * @param owner identifies the transfer, by {@code equals}
      * @param needed whether the group needs the receiver for a quorum
      */
-    public synchronized boolean take(Object owner, String peer, boolean needed, long nowNs) {
-        if (!admits(owner, peer, needed, nowNs)) {
+    public boolean take(Object owner, String peer, boolean needed, long nowNs) {
+        return take(owner, SMALL_BYTES, peer, needed, nowNs);
+    }
+
+    /** As the other {@code take}, with the length of the snapshot. */
+    public synchronized boolean take(Object owner, long bytes, String peer, boolean needed, long nowNs) {
+        if (!admits(owner, bytes, peer, needed, nowNs)) {
             return false;
         }
         boolean renews = taken.removeIf(slot -> slot.owner.equals(owner));
-        if (!renews && taken.size() >= count) {
+        if (!renews && freeFor(bytes) <= 0) {
             taken.remove(unneededSlot());
         }
-        taken.add(new Slot(owner, needed, nowNs));
+        taken.add(new Slot(owner, bytes, needed, nowNs));
         return true;
     }
 
     /** Whether a transfer has a slot, or could take one now. If not, its peer waits for a turn. */
-    public synchronized boolean admits(Object owner, String peer, boolean needed, long nowNs) {
+    public boolean admits(Object owner, String peer, boolean needed, long nowNs) {
+        return admits(owner, SMALL_BYTES, peer, needed, nowNs);
+    }
+
+    private synchronized boolean admits(Object owner, long bytes, String peer, boolean needed, long nowNs) {
         expire(nowNs);
         if (taken.stream().anyMatch(slot -> slot.owner.equals(owner))) {
             return true;
         }
-        int free = count - taken.size();
+        long free = freeFor(bytes);
         if (needed ? free > 0 || unneededSlot() != null : peersAheadOf(peer) < free) {
             waitingPeers.remove(peer);
             return true;
@@ -103,10 +115,20 @@ public final class SnapshotSlots {
         return false;
     }
 
+    /** The number of further transfers of that length; it can be negative. */
+    private long freeFor(long bytes) {
+        long inWindow = (windowBytes - takenBytes()) / Math.max(1, bytes);
+        return Math.max(count - taken.size(), Math.min(MAX_SMALL - taken.size(), inWindow));
+    }
+
+    private long takenBytes() {
+        return taken.stream().mapToLong(Slot::bytes).sum();
+    }
+
     private void expire(long nowNs) {
-        int before = taken.size();
-        taken.removeIf(slot -> nowNs - slot.advancedNs > CHUNK_TIMEOUT_NS);
-        resize(taken.size() - before);
+        if (taken.removeIf(slot -> nowNs - slot.advancedNs > CHUNK_TIMEOUT_NS)) {
+            resize(0);
+        }
         waitingPeers.values().removeIf(refusedNs -> nowNs - refusedNs > TURN_NS);
     }
 
@@ -126,18 +148,19 @@ public final class SnapshotSlots {
         taken.removeIf(slot -> slot.owner.equals(owner));
     }
 
-    /** As {@link #release}, at the end of an attempt. One that has failed or was slow leaves a slot less. */
+    /** As {@link #release}, at the end of an attempt. Only a window that is in use can grow. */
     public synchronized void finish(Object owner, boolean complete, long nowNs) {
         for (Slot slot : taken) {
             if (slot.owner.equals(owner)) {
-                resize(complete && nowNs - slot.advancedNs < TARGET_NS ? 1 : -1);
+                boolean quick = complete && nowNs - slot.advancedNs < TARGET_NS;
+                resize(quick ? Math.max(windowBytes, takenBytes() + slot.bytes) : windowBytes / 2);
             }
         }
         release(owner);
     }
 
-    private void resize(int change) {
-        count = Math.max(minCount, Math.min(maxCount, count + change));
+    private void resize(long bytes) {
+        windowBytes = Math.min(maxWindowBytes, Math.max(MIN_WINDOW_BYTES, bytes));
     }
 
     public synchronized boolean isFull(long nowNs) {

@@ -2,6 +2,8 @@ package io.flotilla.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.config.SnapshotLimits;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class SnapshotSlotsTest {
@@ -26,6 +28,29 @@ class SnapshotSlotsTest {
         slots.release("a");
         assertThat(take("c", "p", 1)).isTrue();
         assertThat(take("a", "p", 1)).isFalse();
+    }
+
+    @Test
+    void tinySnapshotsEarnNoRoomForLargerOnes() {
+        SnapshotSlots small =
+                SnapshotSlots.incoming(SnapshotLimits.DEFAULT, 16 << 20).forLength(200);
+        assertThat(takeAll(small, 200)).isEqualTo(64);
+        IntStream.range(0, 64).forEach(owner -> small.finish(owner, true, 0));
+
+        assertThat(takeAll(small, 250_000)).isEqualTo(2);
+        small.finish(0, true, 0);
+        small.release(1);
+        assertThat(takeAll(small, 250_000)).isEqualTo(3);
+        IntStream.range(0, 3).forEach(owner -> small.finish(owner, true, 2 * SECOND_NS));
+        assertThat(takeAll(small, 250_000)).isEqualTo(2);
+    }
+
+    private static int takeAll(SnapshotSlots small, long bytes) {
+        int count = 0;
+        while (small.take(count, bytes, "p", false, 0)) {
+            count++;
+        }
+        return count;
     }
 
     @Test

@@ -111,7 +111,7 @@ public final class SnapshotFetcher {
                 || (known != null && (known.isInFlight() || known.isBackingOff(offer, timers.nowNs())))) {
             return true;
         }
-        if (!transfers.hasMemoryFor(offer.length()) || !takeSlot(replica, offer, fromHost)) {
+        if (!takeSlot(replica, offer, fromHost)) {
             if (known != null && !known.isFailing()) {
                 // Placement would take a long wait with an old failure for a blocked move.
                 replica.handle().publishSnapshotFailure(null);
@@ -388,7 +388,7 @@ public final class SnapshotFetcher {
     private boolean takeSlot(Replica replica, SnapshotOffer offer, String fromHost) {
         return transfers
                 .incoming(offer.length())
-                .take(replica, fromHost, replica.offers().isNeeded(), timers.nowNs());
+                .take(replica, offer.length(), fromHost, replica.offers().isNeeded(), timers.nowNs());
     }
 
     private void releaseSlot(Download download, boolean complete) {

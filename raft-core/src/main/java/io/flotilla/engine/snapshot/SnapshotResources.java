@@ -60,7 +60,7 @@ public final class SnapshotResources {
         this.storage = storage;
         this.maxChunkBytes = maxChunkBytes;
         this.outgoing = SnapshotSlots.outgoing(limits);
-        this.incoming = SnapshotSlots.incoming(limits);
+        this.incoming = SnapshotSlots.incoming(limits, maxChunkBytes);
         this.quota = new TransferFileQuota(limits.sent(), smallFileBytes);
         this.rate = new SendRate(limits.bytesPerSecond());
         // One thread per incoming transfer, plus one so that chunks are still sent while the others verify received
@@ -94,12 +94,6 @@ public final class SnapshotResources {
     /** The slots for an incoming snapshot of this length. */
     SnapshotSlots incoming(long bytes) {
         return incoming.forLength(bytes);
-    }
-
-    /** Whether the chunks of one more such snapshot fit into memory. Only small ones can be too many for that. */
-    boolean hasMemoryFor(long bytes) {
-        SnapshotSlots slots = incoming(bytes);
-        return slots.equals(incoming) || slots.takenCount() * bytes < maxChunkBytes;
     }
 
     /** The bytes of chunks that one incoming transfer may have requested and not yet stored. */
