@@ -55,9 +55,14 @@ final class RebuildGuard {
         if (!verifier.isNeededFor(key)) {
             return checkMembers(key, groupUid, membership, noCopy);
         }
-        // A paused replica cannot apply deletes, so only a new copy may free its disk.
-        if (!failed && host.engine().snapshots().space().isStateDiskLow() && !host.isStateDiskFull(key)) {
-            throw Deadline.notYet("the state's disk is low on space, so a new copy might not fit; free space");
+        // A failed or paused replica cannot apply deletes, so only a new copy may free its disk.
+        boolean keepsRows = host.lifecycle().directories.isInClosedStore(key);
+        boolean freesSpace = !keepsRows && (failed || host.isStateDiskFull(key));
+        if (!freesSpace && host.engine().snapshots().space().isStateDiskLow()) {
+            throw Deadline.notYet("the state's disk is low on space, so a new copy might not fit; free space"
+                    + (keepsRows
+                            ? ", or delete the former store, all-groups, while the other replicas are sound"
+                            : ""));
         }
         return checkMembers(key, groupUid, membership, noCopy)
                 .thenCompose(enough -> verifier.askOthers(key, membership, true))

@@ -163,6 +163,12 @@ public final class StateDirectories {
         return home == null ? null : home.storeRefusal();
     }
 
+    /** Whether the replica's rows are in a shared store that no factory has named, so that no deletion frees them. */
+    public boolean isInClosedStore(ReplicaKey key) {
+        Location location = locations.get(key);
+        return location != null && location.record.shared() && find(key) == null;
+    }
+
     /** Adds an absolute path under which state machines keep their files. */
     public void addRoot(Path root) {
         if (roots.add(root)) {

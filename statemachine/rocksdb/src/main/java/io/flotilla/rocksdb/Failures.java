@@ -23,7 +23,7 @@ final class Failures {
 
     /** The remedy for a shared store that no repair can read. */
     static final String REPLACE_STORE = "it holds all groups of this host. While their other replicas are sound, stop"
-            + " the host, move the directory all-groups away, start the host, and call Groups.rebuild for each group"
+            + " the host, move the directory all-groups off its disk, start the host, and call Groups.rebuild for each group"
             + " that fails to start";
 
     private static final String REPLACE_REPLICA = "rebuild or replace the replica";

@@ -125,7 +125,7 @@ final class SharedDatabase extends OpenDatabase {
             long deadlineNs = System.nanoTime() + OPEN_STALL_NS;
             database.sync(database.nextSync(), () -> System.nanoTime() - deadlineNs > 0);
             database.findDeadCopies(marked);
-            files.ballast.grow(stores.disk(), Ballast.SYNC_BYTES);
+            database.watchDisk(Ballast.SYNC_BYTES);
             return database;
         } catch (IOException | RuntimeException | Error e) {
             try (database) {
@@ -407,8 +407,14 @@ final class SharedDatabase extends OpenDatabase {
     void reclaim() {
         whileOpen(() -> probe.run(db.getLongProperty("rocksdb.background-errors") > 0));
         whileOpen(dead::sweep);
-        whileOpen(() -> files.ballast.grow(disk(), BALLAST_BYTES_PER_TURN));
+        whileOpen(() -> watchDisk(BALLAST_BYTES_PER_TURN));
         super.reclaim();
+    }
+
+    private void watchDisk(long ballastBytes) {
+        Disk now = disk();
+        files.damage.onMeasured(now);
+        files.ballast.grow(now, ballastBytes);
     }
 
     @Override

@@ -23,6 +23,8 @@ final class StoreDamage {
     private volatile boolean checked;
 
     private volatile boolean inCatalog;
+    /** Whether the disk is within its reserve, so that the engine refuses rebuilds. */
+    private volatile boolean lacksSpace;
     /** What has kept a repair from copying the readable rows, with its remedy. */
     private volatile @Nullable String obstacle;
 
@@ -83,6 +85,10 @@ final class StoreDamage {
         return inCatalog;
     }
 
+    void onMeasured(Disk disk) {
+        lacksSpace = disk.freeBytes() < disk.reserveBytes();
+    }
+
     void onNotCopied(String reason) {
         obstacle = reason;
     }
@@ -102,7 +108,11 @@ final class StoreDamage {
             return "its catalog cannot be read; " + Failures.REPLACE_STORE;
         }
         List<Long> groups = unreadable.values().stream().distinct().sorted().toList();
-        if (!inCatalog && !groups.isEmpty()) {
+        String reason = obstacle;
+        if (lacksSpace && (!groups.isEmpty() || reason != null)) {
+            return "it frees no space, and its repair needs more. Enlarge the disk, or replace the store: "
+                    + Failures.REPLACE_STORE;
+        } else if (!inCatalog && !groups.isEmpty()) {
             return "call Groups.rebuild for each group that it cannot read: "
                     + groups.subList(0, Math.min(groups.size(), MAX_NAMED_GROUPS))
                     + (groups.size() > MAX_NAMED_GROUPS ? " and " + (groups.size() - MAX_NAMED_GROUPS) + " more" : "")
@@ -110,7 +120,6 @@ final class StoreDamage {
                             ? ". Restore or destroy a group that has no sound copy"
                             : ". If a group has no sound copy, a restart checks the store");
         }
-        String reason = obstacle;
         return (reason == null ? "" : reason + ", and ") + "restart the process, which checks and repairs the store";
     }
 }

@@ -123,7 +123,7 @@ class RepairTest {
     void copyThatDoesNotFitWaitsForTheNamedSpace() throws Exception {
         damageAndDeleteSecondGroup();
         var small =
-                new RocksDbStores(root, 64 << 20, new RowBudget(0), options -> {}, () -> new Disk(1 << 20, 8 << 20));
+                new RocksDbStores(root, 64 << 20, new RowBudget(0), options -> {}, () -> new Disk(1 << 20, 1 << 19));
 
         try (SharedRocksDb store = SharedRocksDb.open(root, small)) {
             assertThat(store.database().files.damage.describe())
@@ -134,6 +134,17 @@ class RepairTest {
             assertThat(store.database().files.damage.describe()).isNull();
             assertThat(rows(store, 1)).isEqualTo(ROWS);
             assertThat(rows(store, 2)).isZero();
+        }
+    }
+
+    @Test
+    void markedStoreOnALowDiskNamesItsReplacement() throws Exception {
+        FileKind.flip(table(), Files.size(table()) * 3 / 4 * Byte.SIZE);
+        directory.markDamaged("a read has failed");
+        var low = new RocksDbStores(root, 64 << 20, new RowBudget(0), options -> {}, () -> new Disk(1 << 20, 8 << 20));
+
+        try (SharedRocksDb store = SharedRocksDb.open(root, low)) {
+            assertThat(store.database().files.damage.describe()).contains("Enlarge the disk, or replace the store");
         }
     }
 

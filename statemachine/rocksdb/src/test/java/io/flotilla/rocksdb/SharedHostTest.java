@@ -288,7 +288,7 @@ class SharedHostTest {
                 .filteredOn(line -> line.startsWith("the store in"))
                 .singleElement()
                 .asString()
-                .contains("move the directory all-groups away");
+                .contains("move the directory all-groups off its disk");
         assertThatThrownBy(() -> hosts.await(hosts.host("h1").groups().rebuild(2, TIMEOUT)))
                 .hasMessageContaining("cannot be rebuilt here");
 
