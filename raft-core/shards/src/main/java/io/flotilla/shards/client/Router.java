@@ -47,6 +47,9 @@ public final class Router implements Sender {
     /** Every so many questions go to the map, whatever the groups suggest. */
     private static final int HOPS_PER_MAP = 8;
 
+    /** More commands than one turn of a slow key can run. The rest would only be refused again. */
+    private static final int FIRST_WINDOW = 32;
+
     private static final long MAX_WAITING_BYTES =
             Math.min(128 << 20, Runtime.getRuntime().maxMemory() / 8);
     private static final int CALL_BYTES = 512;
@@ -168,6 +171,10 @@ public final class Router implements Sender {
         private int hops;
         /** Whether a refused command has been answered since the owner was found. */
         private boolean takesCommands;
+        /** The commands to send after a refusal before an answer is awaited. It doubles while none is refused. */
+        private long window;
+
+        private long sentInWindow;
 
         Search(long hash, int hops, @Nullable KeyPace earlier) {
             this.pace = earlier == null ? new KeyPace(scheduler::nowMs) : earlier;
@@ -252,7 +259,7 @@ public final class Router implements Sender {
                     releasedNumber = next.number;
                     next.hops = takesCommands && pace.isKnown() ? 0 : hops; // a key that answers needs no backoff
                     next.pace = pace;
-                    if (next.isRefusedCommand && !takesCommands) {
+                    if (takesCommands ? next.command && ++sentInWindow >= window : next.isRefusedCommand) {
                         probe(next, owner);
                         return;
                     }
@@ -270,10 +277,14 @@ public final class Router implements Sender {
             reads.stream().filter(this::remove).forEach(read -> read.send(owner));
             CompletableFuture<Boolean> answered = new CompletableFuture<>();
             command.probe = answered;
-            pace.onRefused(command.result);
+            if (!takesCommands) {
+                pace.onRefused(command.result);
+            }
             command.send(owner);
             var unused = answered.thenAccept(isAnswered -> scheduler.schedule(0, () -> {
                 if (isAnswered) {
+                    window = takesCommands ? 2 * window : FIRST_WINDOW;
+                    sentInWindow = 0;
                     takesCommands = true;
                     release(owner);
                 } else {

@@ -24,6 +24,7 @@ final class KeyTurns {
     private final Map<ByteBuffer, Turn> turns = new HashMap<>();
     private final Map<ByteBuffer, Long> commandsWaitUntilMs = new HashMap<>();
     private final Map<ByteBuffer, Long> othersWaitUntilMs = new HashMap<>();
+    private final WaitingCallers callers = new WaitingCallers();
     private volatile long busyMs;
 
     KeyTurns(LongSupplier clockMs) {
@@ -49,8 +50,29 @@ final class KeyTurns {
         }
     }
 
-    /** Whether a command must be refused, because its key has had its turn. */
-    boolean rests(byte[] key, Preparation.@Nullable Position position) {
+    /**
+     * Whether a command must be refused, because its key has had its turn, or other sessions have waited longer.
+     *
+     * @param repeatsWithinMs for how long its session then keeps its place
+     */
+    boolean refuses(byte[] key, Preparation.@Nullable Position position, long repeatsWithinMs) {
+        boolean rests = rests(key, position);
+        if (position == null
+                || (!rests && (continuesTurn(key, position) || callers.tryTake(key, position.session(), idleMs())))) {
+            return rests;
+        }
+        callers.add(key, position.session(), idleMs(), repeatsWithinMs);
+        return true;
+    }
+
+    /** Whether the command was pipelined behind the one that ran last. */
+    private boolean continuesTurn(byte[] key, Preparation.Position next) {
+        Turn turn = turns.isEmpty() ? null : turns.get(ByteBuffer.wrap(key));
+        Preparation.Position last = turn == null ? null : turn.last;
+        return last != null && last.session() == next.session() && last.sequence() >= next.lowestUnanswered();
+    }
+
+    private boolean rests(byte[] key, Preparation.@Nullable Position position) {
         if (!turns.isEmpty() && usedMs(ByteBuffer.wrap(key), position) >= SlowCalls.TURN_MS) {
             turns.remove(ByteBuffer.wrap(key));
             delay(commandsWaitUntilMs, key, REST_MS);

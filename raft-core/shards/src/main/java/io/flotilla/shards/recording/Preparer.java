@@ -379,7 +379,7 @@ public final class Preparer {
 
             private boolean hasHadTurn(Input input) {
                 return input.kind() == CallWatch.Kind.COMMAND
-                        ? turns.rests(input.key(), batch.position())
+                        ? turns.refuses(input.key(), batch.position(), refused.repeatsWithinMs(input.session()))
                         : turns.yields(input.key());
             }
 
