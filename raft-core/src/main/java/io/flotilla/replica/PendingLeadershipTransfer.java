@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It waits for those calls for half of its timeout at most. A balancer's timeout is shorter than many calls, and a
  * busy group always has some. So a balancer gets {@code Busy} at that time, and its transfer continues without a
- * caller.
+ * caller. That ends once a call turns out to be long, and the balancer then picks other groups.
  */
 final class PendingLeadershipTransfer {
     private static final long POLL_CALLS_NS = 20_000_000L;
@@ -72,6 +72,12 @@ final class PendingLeadershipTransfer {
         }
         if (raft.role() != RoleKind.LEADER) {
             failWith("this replica is no longer the leader");
+            return false;
+        }
+        if (request.isOptional()
+                && !request.isUrgent()
+                && services.leaderCalls().hasLongCalls(replica.groupId())) {
+            fail(new FlotillaException.Busy(replica.key() + " keeps its leadership, because its calls take long"));
             return false;
         }
         boolean canServe = replica.successors(nowNs).contains(request.target());

@@ -17,6 +17,11 @@ public interface LeaderCalls {
      */
     boolean pause(long groupId, long forNs);
 
+    /** Whether the group has calls that take too long to pause it only for the balance of leaders. Must not block. */
+    default boolean hasLongCalls(long groupId) {
+        return false;
+    }
+
     /** Implemented by a host's {@link io.flotilla.Groups}. */
     interface Host {
         void setLeaderCalls(LeaderCalls calls);

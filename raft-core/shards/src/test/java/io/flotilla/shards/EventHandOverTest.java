@@ -183,6 +183,24 @@ class EventHandOverTest extends ShardFaults {
         assertThat(providers.doubled).isEmpty();
     }
 
+    @Test
+    void balancerPausesNoGroupForALongCall() {
+        EntityClient<Job> jobs = start(8);
+        cluster.await(host("h2").drain(TIMEOUT));
+        for (int i = 1; i <= 32; i++) {
+            cluster.await(jobs.call("long" + i, charge(i, 600_000)));
+        }
+        cluster.stage.runFor(10_000);
+        host("h2").undrain();
+
+        for (int i = 100; i < 180; i++) {
+            int before = providers.calls.size();
+            cluster.await(jobs.call("quick" + i, charge(i, 1)));
+            cluster.stage.runFor(200);
+            assertThat(providers.calls).hasSizeGreaterThan(before);
+        }
+    }
+
     private EntityClient<Job> start(int groups) {
         cluster.adjust = builder -> builder.sinkTimeout(Duration.ofSeconds(20));
         return providers.start(groups);

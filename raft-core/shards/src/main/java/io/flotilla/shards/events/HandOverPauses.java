@@ -5,6 +5,7 @@ import io.flotilla.shards.ShardScheduler;
 import io.flotilla.shards.format.ShardIds;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -20,6 +21,22 @@ import java.util.function.BooleanSupplier;
 public final class HandOverPauses implements LeaderCalls {
     private static final long POLL_MS = 20;
 
+    /** The longest call for which a balancer pauses a group. */
+    private static final long LONG_CALL_MS = 7_000;
+    /** For this long after a long call, the group counts as having more. That outlasts the pauses between retries. */
+    private static final long REMEMBER_MS = 60_000;
+
+    /** A running handler. Compared by identity. */
+    static final class Call {
+        private final long group;
+        private final long sinceMs;
+
+        private Call(long group, long sinceMs) {
+            this.group = group;
+            this.sinceMs = sinceMs;
+        }
+    }
+
     private record Pause(long sinceMs, long untilMs) {}
 
     private final long longestWaitMs;
@@ -27,6 +44,10 @@ public final class HandOverPauses implements LeaderCalls {
     private final Map<Long, Pause> pauses = new ConcurrentHashMap<>();
     /** By group that this host leads: whether a handler runs, or a result is not stored yet. */
     private final Map<Long, BooleanSupplier> leaders = new ConcurrentHashMap<>();
+
+    private final Set<Call> calls = ConcurrentHashMap.newKeySet();
+    /** By group: when its last long call ended. */
+    private final Map<Long, Long> longCallMs = new ConcurrentHashMap<>();
 
     /** When a service that stops gives up its wait; the maximum while it runs. */
     private volatile long stopAtMs = Long.MAX_VALUE;
@@ -48,6 +69,27 @@ public final class HandOverPauses implements LeaderCalls {
                 (old, next) -> nowMs < old.untilMs ? new Pause(old.sinceMs, next.untilMs) : next);
         BooleanSupplier isBusy = leaders.get(groupId);
         return nowMs - pause.sinceMs < longestWaitMs && nowMs < stopAtMs && isBusy != null && isBusy.getAsBoolean();
+    }
+
+    @Override
+    public boolean hasLongCalls(long groupId) {
+        long nowMs = scheduler.nowMs();
+        longCallMs.values().removeIf(endMs -> nowMs - endMs >= REMEMBER_MS);
+        return longCallMs.containsKey(groupId)
+                || calls.stream().anyMatch(call -> call.group == groupId && nowMs - call.sinceMs > LONG_CALL_MS);
+    }
+
+    Call onCall(long group) {
+        Call call = new Call(group, scheduler.nowMs());
+        calls.add(call);
+        return call;
+    }
+
+    void onReturn(Call call) {
+        if (scheduler.nowMs() - call.sinceMs > LONG_CALL_MS) {
+            longCallMs.put(call.group, scheduler.nowMs());
+        }
+        calls.remove(call);
     }
 
     /** Pauses all groups permanently. Completes once none is busy, or at the limit, after which no transfer waits. */

@@ -433,9 +433,11 @@ public final class HandlerRelay implements EventDelivery {
             EachEvent each = new EachEvent(slot.counting(event -> {
                 isBetweenEvents.set(false);
                 running.add(event.id());
+                HandOverPauses.Call timed = pauses.onCall(group);
                 try {
                     deletions.addHandled(new HandledEvent(receipts.next(), call(next.next(), event)));
                 } finally {
+                    pauses.onReturn(timed);
                     running.remove(event.id());
                 }
                 isBetweenEvents.set(true);
