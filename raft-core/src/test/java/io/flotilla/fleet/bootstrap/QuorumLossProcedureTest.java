@@ -1,6 +1,7 @@
 package io.flotilla.fleet.bootstrap;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.NodeHost;
 import io.flotilla.RepairPlan;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -34,16 +36,14 @@ class QuorumLossProcedureTest {
     @CsvSource({"h1,h2", "h2,h1"})
     void groupContinuesWithTheWritesOfTheNewestSurvivor(String ahead, String otherId) {
         loseQuorumAfterTwoWrites(ahead, otherId);
-        Map<String, RepairPlan> plansByHost = new TreeMap<>();
-        for (String hostId : SURVIVORS) {
-            try (StoppedHost stopped = stage.stopped(hostId)) {
-                plansByHost.put(hostId, stopped.plans().get(0));
-            }
-        }
 
-        String newest = choose(plansByHost);
-        assertThat(newest).isEqualTo(ahead);
-        List.of(ahead, otherId).forEach(hostId -> repairOrDiscard(hostId, newest));
+        repairOrDiscard(ahead, choose(plans())); // the operator is interrupted, and begins again
+        for (int run = 0; run < 2; run++) {
+            Map<String, RepairPlan> plansByHost = plans();
+            String newest = choose(plansByHost);
+            assertThat(newest).isEqualTo(ahead);
+            plansByHost.keySet().forEach(hostId -> repairOrDiscard(hostId, newest));
+        }
         for (String hostId : SURVIVORS) {
             assertThat(sim.await(stage.start(hostId).groups().startAllAsync(group -> factory)))
                     .isEmpty();
@@ -58,25 +58,60 @@ class QuorumLossProcedureTest {
         assertThat(write(otherId)).isEqualTo(3);
     }
 
+    @Test
+    void newestCopyWithAnObstacleEndsTheProcedure() {
+        loseQuorumAfterTwoWrites("h1", "h2");
+        Map<String, RepairPlan> plansByHost = plans();
+        RepairPlan plan = Objects.requireNonNull(plansByHost.get("h1"));
+        plansByHost.put(
+                "h1",
+                new RepairPlan(
+                        groupId,
+                        plan.replicaId(),
+                        plan.lastIndex(),
+                        plan.lastTerm(),
+                        plan.commitIndex(),
+                        plan.before(),
+                        plan.after(),
+                        "quarantined"));
+
+        assertThatThrownBy(() -> choose(plansByHost)).hasMessageContaining("discard no copy");
+    }
+
+    private Map<String, RepairPlan> plans() {
+        Map<String, RepairPlan> plansByHost = new TreeMap<>();
+        for (String hostId : SURVIVORS) {
+            try (StoppedHost stopped = stage.stopped(hostId)) {
+                stopped.plans().forEach(plan -> plansByHost.put(hostId, plan));
+            }
+        }
+        return plansByHost;
+    }
+
     private static String choose(Map<String, RepairPlan> plansByHost) {
         String newest = null;
         RepairPlan best = null;
         for (Map.Entry<String, RepairPlan> survivor : plansByHost.entrySet()) {
             RepairPlan plan = survivor.getValue();
-            if (plan.obstacle() == null && (best == null || plan.isNewerThan(best.lastTerm(), best.lastIndex()))) {
+            boolean hasData = !plan.before().isWitness(plan.replicaId());
+            if (hasData && (best == null || plan.isNewerThan(best.lastTerm(), best.lastIndex()))) {
                 newest = survivor.getKey();
                 best = plan;
             }
+        }
+        if (best == null || (best.obstacle() != null && best.before().members().size() > 1)) {
+            throw new IllegalStateException("discard no copy, and first clear the obstacle: " + best);
         }
         return Objects.requireNonNull(newest);
     }
 
     private void repairOrDiscard(String hostId, String newest) {
         try (StoppedHost stopped = stage.stopped(hostId)) {
-            if (hostId.equals(newest)) {
-                stopped.repair(stopped.plan(groupId));
-            } else {
+            RepairPlan own = stopped.plan(groupId);
+            if (!hostId.equals(newest)) {
                 stopped.discard(groupId);
+            } else if (own.obstacle() == null) { // otherwise it is the only member already
+                stopped.repair(own);
             }
         }
     }
