@@ -109,9 +109,10 @@ final class PacedChanges {
 
     /** Whether the change names a host that is not known to be a member, or that still has to catch up. */
     private boolean mayAddMember(long groupId, MembershipEdit edit) {
-        // An earlier change may be about to remove the host.
-        Membership known =
-                started.containsKey(groupId) || isChanging(groupId) ? null : requests.localMembership(groupId);
+        // An earlier change may be about to remove an added host. The hosts of a whole membership mostly stay.
+        boolean mayReturn =
+                edit instanceof MembershipEdit.OneHost && (started.containsKey(groupId) || isChanging(groupId));
+        Membership known = mayReturn ? null : requests.localMembership(groupId);
         if (known == null) {
             return !requestedHosts(edit).isEmpty();
         }

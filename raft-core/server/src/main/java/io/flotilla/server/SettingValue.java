@@ -52,9 +52,6 @@ record SettingValue(String text, String origin, Path base) {
         return text.contains("\\") ? "a backslash escapes nothing, and continues no line; remove it" : null;
     }
 
-    /**
-     * {@code ..} leaves the directory that has the file, even through a link, unless release 0.7 has used the other.
-     */
     /** The file need not exist yet. */
     Path file() {
         Path file = path();
@@ -64,6 +61,9 @@ record SettingValue(String text, String origin, Path base) {
         return file;
     }
 
+    /**
+     * {@code ..} leaves the directory that has the file, even through a link, unless release 0.7 has used the other.
+     */
     Path path() {
         if (text.startsWith("~") || text.contains("${")) {
             throw invalid("~ and variables are not expanded; write the path itself");
