@@ -202,7 +202,7 @@ public final class HostPlacement implements Placement {
         PlacementConfig known = cached;
         Set<String> hosts =
                 new TreeSet<>(known == null ? List.of(self) : known.hosts().keySet());
-        Survey survey = new Survey(host.hostCalls(), host.engine(), version, timeout);
+        Survey survey = new Survey(host.hostCalls(), host.engine(), known, version, timeout);
         if (version != 0) {
             survey.includeHosts(new TreeMap<>(host.transport().connections())
                     .entrySet().stream()

@@ -12,13 +12,13 @@ import io.flotilla.model.MemberRole;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.placement.ClusterView;
 import io.flotilla.placement.ClusterView.Damage;
+import io.flotilla.placement.PlacementConfig;
 import io.flotilla.request.Futures;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.Executor;
 import java.util.function.BinaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /** One poll of all hosts, merged into a {@link ClusterView}. Its stages run one after another. */
 final class Survey {
@@ -81,6 +82,7 @@ final class Survey {
     private final HostCallRouter calls;
     private final Executor executor;
     private final Engine engine;
+    private final @Nullable PlacementConfig config;
     private final long version;
     private final Duration timeout;
     private final SortedMap<String, CompletableFuture<HostReport>> asked = new TreeMap<>();
@@ -100,7 +102,8 @@ final class Survey {
             Comparator.comparingLong(ReplicaKey::groupId).thenComparingLong(ReplicaKey::replicaId));
 
     /** Decoding and merging run on the engine's pool, because they take long with many groups. */
-    Survey(HostCallRouter calls, Engine engine, long version, Duration timeout) {
+    Survey(HostCallRouter calls, Engine engine, @Nullable PlacementConfig config, long version, Duration timeout) {
+        this.config = config;
         this.engine = engine;
         this.calls = calls;
         this.executor = engine::runOnPool;
@@ -254,7 +257,7 @@ final class Survey {
                     || (failed.contains(key)
                             && !damaged
                             && hasServingQuorum(groupId, best)
-                            && hasSuccessor(member, best));
+                            && hasSuccessor(groupId, member, best));
             replicas.add(new ClusterView.Replica(
                     member.hostId(),
                     member.role(),
@@ -275,14 +278,24 @@ final class Survey {
                 groupId, leader, best.term(), best.membershipIndex(), best.commitIndex(), replicas);
     }
 
-    /** Whether the member's own host, or one outside the group, can take a new replica in its place. */
-    private boolean hasSuccessor(HostReport.Peer member, HostReport.Row best) {
-        return reports.entrySet().stream()
-                .filter(host -> host.getValue().hasRoom())
-                .map(Map.Entry::getKey)
-                .anyMatch(host -> host.equals(member.hostId())
-                        || best.members().stream()
-                                .noneMatch(peer -> peer.hostId().equals(host)));
+    /**
+     * Whether the member's own host, or a spare one, can take a new replica in its place. The own disk may be low on
+     * space, because the deletion can free it.
+     */
+    private boolean hasSuccessor(long groupId, HostReport.Peer member, HostReport.Row best) {
+        HostReport own = reports.get(member.hostId());
+        if (own == null || own.storeProblem.isEmpty()) {
+            return true;
+        }
+        return config != null
+                && !config.pins().containsKey(groupId)
+                && config.hosts().entrySet().stream()
+                        .filter(host -> !host.getValue().leaving())
+                        .map(Map.Entry::getKey)
+                        .filter(host -> best.members().stream()
+                                .noneMatch(peer -> peer.hostId().equals(host)))
+                        .map(reports::get)
+                        .anyMatch(report -> report != null && report.hasRoom());
     }
 
     private static boolean isWorking(HostReport.Row row) {

@@ -184,7 +184,6 @@ public final class FailedReplicas {
                 || !entry.key().equals(key)
                 || !needsReplacement(key.groupId())
                 || host.lifecycle().directories.isForeign(key)
-                || host.lifecycle().directories.storeRefusal(key) != null
                 || !host.canDeleteState(entry)) {
             return false;
         }

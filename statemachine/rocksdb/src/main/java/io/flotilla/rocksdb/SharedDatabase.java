@@ -77,6 +77,9 @@ final class SharedDatabase extends OpenDatabase {
     private final Set<ReplicaKey> claimed = ConcurrentHashMap.newKeySet();
 
     private volatile boolean hasFailedWrite;
+    /** RocksDB's count of background errors at the last {@link #relieve}. Owned by its thread. */
+    private long seenErrors;
+
     private final AtomicLong numbers = new AtomicLong();
     /** The store, its open replicas and their running lookups. The last one closes the database. */
     private final AtomicInteger users = new AtomicInteger(1);
@@ -382,12 +385,15 @@ final class SharedDatabase extends OpenDatabase {
     }
 
     /**
-     * Stops compactions, because one that meets the damage fails all later writes. It also reads the catalog, which a
-     * rebuild needs once it has given up its voter.
+     * Stops compactions, because one that meets the damage fails all later writes. Before a rebuild can give up its
+     * voter, it then finds out whether the store still takes writes, and can read its catalog.
      */
     private void markIfDamaged(RocksDBException cause) {
         if (Failures.isDamage(cause) && files.damage.mark(String.valueOf(cause.getMessage()))) {
             setDamaged(true);
+            db.abortAllCompactions(); // waits for the running ones
+            db.resumeAllCompactions();
+            probe.run(true);
             try {
                 Catalog.list(db, Catalog.REPLICAS);
             } catch (RocksDBException e) {
@@ -409,6 +415,19 @@ final class SharedDatabase extends OpenDatabase {
         whileOpen(dead::sweep);
         whileOpen(() -> watchDisk(BALLAST_BYTES_PER_TURN));
         super.reclaim();
+    }
+
+    /** Also notices within a second that a compaction has stopped the writes of an idle store. */
+    @Override
+    void relieve() {
+        whileOpen(() -> {
+            long before = seenErrors;
+            seenErrors = db.getLongProperty("rocksdb.background-errors");
+            if (seenErrors > before && disk().hasRoomToResume()) {
+                probe.run(true);
+            }
+        });
+        super.relieve();
     }
 
     private void watchDisk(long ballastBytes) {

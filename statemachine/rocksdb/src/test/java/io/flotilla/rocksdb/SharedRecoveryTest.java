@@ -5,9 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.StoppedHost;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.placement.Placement;
+import io.flotilla.placement.PlacementConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -119,6 +123,44 @@ class SharedRecoveryTest {
             hosts.until(() -> hosts.problems("h1").isEmpty());
             assertThat(hosts.read("h1", 2)).isEqualTo(hosts.read("h2", 2));
             assertThat(hosts.host("h1").info(3).replicaId()).isEqualTo(sound);
+        }
+    }
+
+    @Test
+    void readAfterAFailedCompactionLetsNoRebuildGiveUpItsVoter() throws IOException {
+        try (SharedStage hosts = new SharedStage(root, 1, true)) {
+            hosts.place(3);
+            hosts.restartWithFlip("h1", 2);
+            hosts.write("h2", 3, "more=1");
+            hosts.awaitCompaction("h1", 3);
+            assertThatThrownBy(hosts.store("h1").database().db::compactRange).hasMessageContaining("checksum");
+
+            assertThatThrownBy(() -> hosts.read("h1", 2)).hasStackTraceContaining("is damaged");
+
+            assertThat(hosts.store("h1").database().refusal()).contains("refuses all writes");
+            assertThatThrownBy(() -> hosts.await(hosts.host("h1").groups().rebuild(2, SharedStage.TIMEOUT)))
+                    .hasMessageContaining("cannot be rebuilt here");
+        }
+    }
+
+    @Test
+    void spareHostReplacesTheFailedReplicaOfAStoreThatRefusesWrites() throws IOException {
+        try (SharedStage hosts = new SharedStage(root, 1, true)) {
+            hosts.place(3);
+            hosts.restartWithFlip("h1", 2);
+            hosts.write("h2", 3, "more=1");
+            hosts.read("h1", 3);
+            assertThatThrownBy(hosts.store("h1").database().db::compactRange).hasMessageContaining("checksum");
+            hosts.write("h2", 3, "more=2");
+            Placement placement = hosts.host("h2").placement();
+            PlacementConfig config = Objects.requireNonNull(hosts.await(placement.read(SharedStage.TIMEOUT)));
+
+            hosts.await(placement.update(
+                    config.withHost("h4", new PlacementConfig.Host("", "", false)), SharedStage.TIMEOUT));
+
+            hosts.until(() -> Set.copyOf(
+                            hosts.host("h2").info(3).membership().voters().values())
+                    .equals(Set.of("h2", "h3", "h4")));
         }
     }
 

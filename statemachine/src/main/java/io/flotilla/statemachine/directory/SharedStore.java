@@ -20,7 +20,7 @@ public interface SharedStore {
 
     /**
      * Why the store can take no new replica, with the remedy; null if it can, or only lacks space. Meanwhile, none of
-     * its replicas is rebuilt or replaced, and they hand over their leaderships.
+     * its replicas is rebuilt on this host, and they hand over their leaderships.
      */
     @Nullable
     String refusal();
