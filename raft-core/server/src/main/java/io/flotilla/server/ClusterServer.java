@@ -219,8 +219,8 @@ public final class ClusterServer implements AutoCloseable {
     }
 
     /**
-     * Waits up to 10 s for running event handlers, hands over this server's leaderships for as long as that makes
-     * progress, and closes the host. Blocks. Idempotent: a concurrent call waits for the first one.
+     * Hands over this server's leaderships for as long as that makes progress, and closes the host. A group first waits
+     * up to 10 s for its running event handlers. Blocks. Idempotent: a concurrent call waits for the first one.
      */
     @Override
     public synchronized void close() {
@@ -233,6 +233,8 @@ public final class ClusterServer implements AutoCloseable {
             health.close();
             agent.close();
             admin.close();
+            // A drain waits for a group's handlers for half of its timeout. The other groups leave at once.
+            var unused = host().drain(BEFORE_STOP.multipliedBy(2));
             started.forEach(extension -> extension.beforeStop(BEFORE_STOP));
             drain();
             for (int i = started.size() - 1; i >= 0; i--) {

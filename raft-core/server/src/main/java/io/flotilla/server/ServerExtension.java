@@ -112,8 +112,8 @@ public interface ServerExtension {
     default void onRecovery(List<String> survivors, Duration timeout) {}
 
     /**
-     * Called once when the server begins to close, if {@link #start} has returned. The server still leads its groups,
-     * so the extension can finish work that needs them. May block for {@code timeout}.
+     * Called once when the server begins to close, if {@link #start} has returned. The host has begun its drain and
+     * still serves, so the extension can finish work that needs it. May block for {@code timeout}.
      *
      * @since 0.12
      */

@@ -212,10 +212,12 @@ class EventHandOverTest extends ShardFaults {
         return switch (change) {
             case DRAIN -> host(old).drain(timeout);
             case TRANSFER -> host(follower()).transferLeadership(FIRST, follower(), timeout);
-            case STOP ->
-                cluster.service(old)
+            case STOP -> {
+                var unused = host(old).drain(Duration.ofSeconds(20));
+                yield cluster.service(old)
                         .finishHandlers(Duration.ofSeconds(10))
                         .thenCompose(any -> host(old).drain(Duration.ofSeconds(2)));
+            }
         };
     }
 

@@ -156,6 +156,35 @@ class SlowKeyLoadTest extends ShardFaults {
         assertThat(cluster.await(jobs.call("hot", new Job.Count(0)))).isGreaterThan(10_000 / 80 * 7 / 10);
     }
 
+    @Test
+    void clientsOfABusyKeyAreServedInOrder() {
+        List<CompletableFuture<?>> clients = new ArrayList<>();
+        for (EntityClient<Job> own : Stream.generate(this::newClient).limit(30).toList()) {
+            CompletableFuture<?> last = CompletableFuture.completedFuture(0);
+            for (int i = 0; i < 8; i++) {
+                last = last.thenCompose(
+                        any -> own.withTimeout(Duration.ofSeconds(2)).call("hot", new Job.Count(40)));
+            }
+            clients.add(last);
+        }
+        clients.forEach(cluster::await);
+
+        assertThat(cluster.await(jobs.call("hot", new Job.Count(0)))).isEqualTo(30 * 8 + 1);
+    }
+
+    @Test
+    void longPipelineIsNotProposedAgainInEachTurn() {
+        EntityClient<Job> own = jobs.withTimeout(Duration.ofMinutes(1));
+        long before = host("h2").info(FIRST).commitIndex();
+        IntStream.range(0, 1_000)
+                .mapToObj(i -> own.call("hot", new Job.Count(12)))
+                .toList()
+                .forEach(cluster::await);
+
+        assertThat(runs).isEqualTo(1_000);
+        assertThat(host("h2").info(FIRST).commitIndex() - before).isLessThan(5_000);
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {1, 8})
     void longCallsOfManyKeysDoNotFillTheirGroupsOrThreads(int groups) {
