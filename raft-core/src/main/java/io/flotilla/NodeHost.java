@@ -284,7 +284,7 @@ public final class NodeHost implements GroupCaller, AutoCloseable {
      * Asks the other members of this host's groups whether they would keep a serving quorum without this host. It wakes
      * no group. A member that does not answer within {@code timeout}, is behind, or is on a draining host does not
      * count. Replicas of this host that are stopped or have failed are left out, because their groups already do
-     * without them.
+     * without them. A replica whose shared store refuses writes counts as failed.
      *
      * <p>Call {@link #drain} first. Other hosts' checks and rebuilds then stop counting on this host, so that only a
      * new failure or your own membership change can make the answer wrong.

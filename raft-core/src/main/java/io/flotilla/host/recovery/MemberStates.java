@@ -112,6 +112,7 @@ final class MemberStates {
     private State stateOf(ReplicaHandle handle) {
         if (!handle.status().isReady()
                 || handle.isStuck()
+                || handle.isStoreRefusing()
                 || handle.serving() != ServingState.SERVING
                 || host.engine().failure() != null
                 || host.engine().isStoreBlocked()) {

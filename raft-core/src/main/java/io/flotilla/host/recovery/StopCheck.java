@@ -67,6 +67,7 @@ final class StopCheck {
         return host.replicas().all().stream()
                 .filter(handle -> !handle.isRemoved()
                         && !handle.status().hasFailed()
+                        && !handle.isStoreRefusing()
                         && memberships(handle).stream().anyMatch(membership -> {
                             Member self =
                                     membership.members().get(handle.config().replicaId());

@@ -165,6 +165,26 @@ class SharedRecoveryTest {
     }
 
     @Test
+    void noRebuildOrStopCountsOnAnIdleReplicaOfAStoreThatRefusesWrites() throws IOException {
+        try (SharedStage hosts = new SharedStage(root, 1, true)) {
+            hosts.place(3);
+            hosts.restartWithFlip("h1", 2);
+            hosts.write("h2", 3, "more=1");
+            hosts.read("h1", 3);
+            assertThatThrownBy(hosts.store("h1").database().db::compactRange).hasMessageContaining("checksum");
+            hosts.write("h2", 3, "more=2");
+
+            assertThat(hosts.await(hosts.host("h2").checkStop(SharedStage.TIMEOUT)))
+                    .containsKey(1L);
+            assertThat(hosts.await(hosts.host("h1").checkStop(SharedStage.TIMEOUT)))
+                    .doesNotContainKey(1L);
+            assertThatThrownBy(() -> hosts.await(hosts.host("h2").groups().rebuild(1, SharedStage.TIMEOUT)))
+                    .hasMessageContaining("cannot serve: [h1");
+            assertThat(hosts.host("h3").info(1).membership().voters()).hasSize(3);
+        }
+    }
+
+    @Test
     void storeThatRefusesWritesKeepsItsVotersAndARestartIsEnough() throws IOException {
         try (SharedStage hosts = new SharedStage(root, 1, true)) {
             hosts.place(3);
