@@ -156,6 +156,22 @@ class SlowKeyLoadTest extends ShardFaults {
         assertThat(cluster.await(jobs.call("hot", new Job.Count(0)))).isGreaterThan(10_000 / 80 * 7 / 10);
     }
 
+    @ParameterizedTest
+    @CsvSource({"25, 33, 1", "15, 18, 1", "25, 33, 3", "25, 33, 10"})
+    void busyKeyWithoutABacklogDelaysNoDistantClient(long workMs, long periodMs, int clients) {
+        setDistant(true);
+        List<EntityClient<Job>> own = Stream.generate(() -> newClient().withTimeout(Duration.ofSeconds(2)))
+                .limit(clients)
+                .toList();
+        var calls = new SteadyCalls(
+                cluster.scheduler, periodMs, i -> own.get(i % clients).call("hot", new Job.Count(workMs)));
+        SteadyCalls neighbour = neighbour();
+        cluster.stage.runFor(10_000);
+
+        assertServed(calls, 0);
+        assertServed(neighbour, 0);
+    }
+
     @Test
     void clientsOfABusyKeyAreServedInOrder() {
         List<CompletableFuture<?>> clients = new ArrayList<>();

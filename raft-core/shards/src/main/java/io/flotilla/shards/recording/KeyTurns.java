@@ -4,8 +4,10 @@ import io.flotilla.shards.partition.CallWatch;
 import io.flotilla.statemachine.managed.Preparation;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +20,18 @@ final class KeyTurns {
     /** Long enough to refuse the commands that are queued. */
     private static final long REST_MS = 10;
 
-    private record Turn(long usedMs, Preparation.@Nullable Position last, long endIdleMs) {}
+    private record Run(Preparation.@Nullable Position position, long tookMs) {
+        /** Whether the caller had this command's answer when it sent {@code next}. */
+        boolean precedes(Preparation.@Nullable Position next) {
+            return position != null
+                    && next != null
+                    && position.session() == next.session()
+                    && position.sequence() < next.lowestUnanswered();
+        }
+    }
+
+    /** @param runs the last commands, newest first; enough for a whole turn */
+    private record Turn(long usedMs, List<Run> runs, long endIdleMs) {}
 
     private final LongSupplier clockMs;
     private final Map<ByteBuffer, Turn> turns = new HashMap<>();
@@ -45,7 +58,12 @@ final class KeyTurns {
             turns.values().removeIf(turn -> idleMs - turn.endIdleMs >= LONG_MS + turn.usedMs);
             if (input.kind() == CallWatch.Kind.COMMAND) {
                 ByteBuffer key = ByteBuffer.wrap(input.key());
-                turns.put(key, new Turn(usedMs(key, position) + tookMs, position, idleMs));
+                Turn turn = turns.get(key);
+                List<Run> runs = Stream.concat(
+                                Stream.of(new Run(position, tookMs)), turn == null ? Stream.of() : turn.runs.stream())
+                        .limit(SlowCalls.TURN_MS / LONG_MS)
+                        .toList();
+                turns.put(key, new Turn(usedMs(key, position) + tookMs, runs, idleMs));
             }
         }
     }
@@ -68,7 +86,7 @@ final class KeyTurns {
     /** Whether the command was pipelined behind the one that ran last. */
     private boolean continuesTurn(byte[] key, Preparation.Position next) {
         Turn turn = turns.isEmpty() ? null : turns.get(ByteBuffer.wrap(key));
-        Preparation.Position last = turn == null ? null : turn.last;
+        Preparation.Position last = turn == null ? null : turn.runs.get(0).position;
         return last != null && last.session() == next.session() && last.sequence() >= next.lowestUnanswered();
     }
 
@@ -90,15 +108,20 @@ final class KeyTurns {
         return waits(othersWaitUntilMs, key);
     }
 
-    /** A command that was sent after the answer to the last one has queued behind the neighbours already. */
+    /**
+     * The time for which the key may have kept a neighbour waiting that is queued behind {@code next}. That leaves out
+     * a command that was answered before {@code next} was sent, and all earlier ones.
+     */
     private long usedMs(ByteBuffer key, Preparation.@Nullable Position next) {
         Turn turn = turns.get(key);
-        Preparation.Position last = turn == null ? null : turn.last;
-        boolean isAnswered = last != null
-                && next != null
-                && last.session() == next.session()
-                && last.sequence() < next.lowestUnanswered();
-        return turn == null || isAnswered ? 0 : Math.max(0, turn.usedMs - (idleMs() - turn.endIdleMs));
+        if (turn == null) {
+            return 0;
+        }
+        long sinceAnswerMs = turn.runs.stream()
+                .takeWhile(run -> !run.precedes(next))
+                .mapToLong(Run::tookMs)
+                .sum();
+        return Math.min(sinceAnswerMs, Math.max(0, turn.usedMs - (idleMs() - turn.endIdleMs)));
     }
 
     private void delay(Map<ByteBuffer, Long> untilMs, byte[] key, long ms) {
