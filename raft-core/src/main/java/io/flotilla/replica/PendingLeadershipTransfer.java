@@ -77,6 +77,9 @@ final class PendingLeadershipTransfer {
         if (request.isOptional()
                 && !request.isUrgent()
                 && services.leaderCalls().hasLongCalls(replica.groupId())) {
+            if (awaitsCalls) {
+                var unused = services.leaderCalls().pause(replica.groupId(), 0); // ends the pause
+            }
             fail(new FlotillaException.Busy(replica.key() + " keeps its leadership, because its calls take long"));
             return false;
         }

@@ -190,7 +190,7 @@ class EventHandOverTest extends ShardFaults {
         for (int i = 1; i <= 32; i++) {
             cluster.await(jobs.call("long" + i, charge(i, 600_000)));
         }
-        cluster.stage.runFor(10_000);
+        cluster.stage.runFor(1_000);
         host("h2").undrain();
 
         for (int i = 100; i < 180; i++) {

@@ -21,9 +21,11 @@ import java.util.function.BooleanSupplier;
 public final class HandOverPauses implements LeaderCalls {
     private static final long POLL_MS = 20;
 
+    /** A balancer pauses a group for this much longer than its calls have lately taken. */
+    private static final long MARGIN_MS = 500;
     /** The longest call for which a balancer pauses a group. */
     private static final long LONG_CALL_MS = 7_000;
-    /** For this long after a long call, the group counts as having more. That outlasts the pauses between retries. */
+    /** For this long after a call, the group counts as having more like it. That outlasts the pauses between retries. */
     private static final long REMEMBER_MS = 60_000;
 
     /** A running handler. Compared by identity. */
@@ -39,6 +41,8 @@ public final class HandOverPauses implements LeaderCalls {
 
     private record Pause(long sinceMs, long untilMs) {}
 
+    private record Ended(long tookMs, long atMs) {}
+
     private final long longestWaitMs;
     private final ShardScheduler scheduler;
     private final Map<Long, Pause> pauses = new ConcurrentHashMap<>();
@@ -46,8 +50,8 @@ public final class HandOverPauses implements LeaderCalls {
     private final Map<Long, BooleanSupplier> leaders = new ConcurrentHashMap<>();
 
     private final Set<Call> calls = ConcurrentHashMap.newKeySet();
-    /** By group: when its last long call ended. */
-    private final Map<Long, Long> longCallMs = new ConcurrentHashMap<>();
+    /** By group: its longest call lately. */
+    private final Map<Long, Ended> longest = new ConcurrentHashMap<>();
 
     /** When a service that stops gives up its wait; the maximum while it runs. */
     private volatile long stopAtMs = Long.MAX_VALUE;
@@ -74,9 +78,10 @@ public final class HandOverPauses implements LeaderCalls {
     @Override
     public boolean hasLongCalls(long groupId) {
         long nowMs = scheduler.nowMs();
-        longCallMs.values().removeIf(endMs -> nowMs - endMs >= REMEMBER_MS);
-        return longCallMs.containsKey(groupId)
-                || calls.stream().anyMatch(call -> call.group == groupId && nowMs - call.sinceMs > LONG_CALL_MS);
+        longest.values().removeIf(call -> nowMs - call.atMs >= REMEMBER_MS);
+        long usualMs = longest.getOrDefault(groupId, new Ended(0, nowMs)).tookMs;
+        return usualMs > LONG_CALL_MS
+                || calls.stream().anyMatch(call -> call.group == groupId && nowMs - call.sinceMs > usualMs + MARGIN_MS);
     }
 
     Call onCall(long group) {
@@ -86,9 +91,11 @@ public final class HandOverPauses implements LeaderCalls {
     }
 
     void onReturn(Call call) {
-        if (scheduler.nowMs() - call.sinceMs > LONG_CALL_MS) {
-            longCallMs.put(call.group, scheduler.nowMs());
-        }
+        long nowMs = scheduler.nowMs();
+        longest.merge(
+                call.group,
+                new Ended(nowMs - call.sinceMs, nowMs),
+                (old, next) -> old.tookMs > next.tookMs && nowMs - old.atMs < REMEMBER_MS ? old : next);
         calls.remove(call);
     }
 
