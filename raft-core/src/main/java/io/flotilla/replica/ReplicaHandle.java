@@ -385,13 +385,14 @@ public final class ReplicaHandle {
 
     /** Whether another voter should lead, because of the state or its store, or as the application has said. */
     boolean shouldNotLead() {
-        return declinesLeadership || isDamaged() || isStoreRefusing();
+        StateHome home = machine.home();
+        return declinesLeadership || isDamaged() || (home != null && home.storeRefusal() != null);
     }
 
     /** Whether the state is in a shared store that refuses writes, so that the next entry fails this replica. */
     public boolean isStoreRefusing() {
         StateHome home = machine.home();
-        return home != null && home.storeRefusal() != null;
+        return home != null && home.storeRefusesWrites();
     }
 
     public ServingState serving() {

@@ -117,5 +117,10 @@ final class SharedHomes implements SharedStore {
         public @Nullable String storeRefusal() {
             return refusal();
         }
+
+        @Override
+        public boolean storeRefusesWrites() {
+            return database.probe.refusal() != null;
+        }
     }
 }

@@ -279,6 +279,9 @@ class SharedHostTest {
 
         hosts.until(() -> hosts.host("h2").leader(2).replicaId() > 1);
         assertThat(problems("h1").toString()).contains("restart the process");
+        assertThat(hosts.await(hosts.host("h2").checkStop(TIMEOUT)))
+                .as("the store takes writes, so its voter counts")
+                .doesNotContainKey(2L);
         SharedDatabase database = hosts.store("h1").database();
         database.sync(database.nextSync(), () -> false); // gives the store a readable first key, so that it opens
         hosts.kill("h1");

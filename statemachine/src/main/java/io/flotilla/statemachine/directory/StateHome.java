@@ -36,4 +36,9 @@ public interface StateHome {
     default @Nullable String storeRefusal() {
         return null;
     }
+
+    /** Whether the store fails every write of its open replicas too, although its disk has room. Does not block. */
+    default boolean storeRefusesWrites() {
+        return false;
+    }
 }
