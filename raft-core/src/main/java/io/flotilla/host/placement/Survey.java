@@ -295,7 +295,7 @@ final class Survey {
                         .map(Map.Entry::getKey)
                         .filter(host -> best.members().stream()
                                 .noneMatch(peer -> peer.hostId().equals(host)))
-                        .map(reports::get)
+                        .map(host -> reports.get(host))
                         .anyMatch(report -> report != null && report.hasRoom());
     }
 
