@@ -10,8 +10,8 @@ public interface LeaderCalls {
 
     /**
      * Starts no further call for the group until {@code forNs} have passed, or its leadership ends. The pause expires
-     * by itself, so a transfer that is given up needs no cleanup; 0 ends it now. Called repeatedly on a step worker, and must not
-     * block.
+     * by itself, so a transfer that is given up needs no cleanup; 0 ends it now. Called repeatedly on a step worker,
+     * and must not block.
      *
      * @return whether the transfer should wait. It must become false within a bounded time
      */

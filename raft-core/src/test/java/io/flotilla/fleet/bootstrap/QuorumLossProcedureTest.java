@@ -16,7 +16,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -31,6 +33,7 @@ class QuorumLossProcedureTest {
     private final StateMachineFactory factory = CounterMachine.factory();
     private final Stage stage = new Stage(MEMBERS.size(), 3, EngineConfig.DEFAULT);
     private final Fleet sim = Fleet.on(stage, 1);
+    private final Set<String> failedHosts = new TreeSet<>();
 
     @ParameterizedTest
     @CsvSource({"h1,h2", "h2,h1"})
@@ -78,29 +81,51 @@ class QuorumLossProcedureTest {
         assertThatThrownBy(() -> choose(plansByHost)).hasMessageContaining("discard no copy");
     }
 
+    @Test
+    void damagedCopyIsNeverChosen() {
+        loseQuorumAfterTwoWrites("h1", "h2");
+        Map<String, RepairPlan> plansByHost = plans();
+        failedHosts.add("h1");
+        assertThatThrownBy(() -> choose(plansByHost)).hasMessageContaining("discard no copy");
+
+        plansByHost.put("h2", Objects.requireNonNull(plansByHost.get("h1"))); // the logs are equal
+        assertThat(choose(plansByHost)).isEqualTo("h2");
+    }
+
     private Map<String, RepairPlan> plans() {
         Map<String, RepairPlan> plansByHost = new TreeMap<>();
         for (String hostId : SURVIVORS) {
             try (StoppedHost stopped = stage.stopped(hostId)) {
-                stopped.plans().forEach(plan -> plansByHost.put(hostId, plan));
+                for (RepairPlan plan : stopped.plans()) {
+                    plansByHost.put(hostId, plan);
+                    stopped.failure(groupId).ifPresent(reason -> failedHosts.add(hostId));
+                }
             }
         }
         return plansByHost;
     }
 
-    private static String choose(Map<String, RepairPlan> plansByHost) {
+    private String choose(Map<String, RepairPlan> plansByHost) {
         String newest = null;
         RepairPlan best = null;
-        for (Map.Entry<String, RepairPlan> survivor : plansByHost.entrySet()) {
-            RepairPlan plan = survivor.getValue();
-            boolean hasData = !plan.before().isWitness(plan.replicaId());
-            if (hasData && (best == null || plan.isNewerThan(best.lastTerm(), best.lastIndex()))) {
-                newest = survivor.getKey();
+        List<Map.Entry<String, RepairPlan>> copies = plansByHost.entrySet().stream()
+                .filter(each ->
+                        !each.getValue().before().isWitness(each.getValue().replicaId()))
+                .toList();
+        for (Map.Entry<String, RepairPlan> copy : copies) {
+            RepairPlan plan = copy.getValue();
+            boolean isSound = !failedHosts.contains(copy.getKey())
+                    && (plan.obstacle() == null || plan.before().members().size() == 1);
+            if (isSound && (best == null || plan.isNewerThan(best.lastTerm(), best.lastIndex()))) {
+                newest = copy.getKey();
                 best = plan;
             }
         }
-        if (best == null || (best.obstacle() != null && best.before().members().size() > 1)) {
-            throw new IllegalStateException("discard no copy, and first clear the obstacle: " + best);
+        RepairPlan chosen = best;
+        if (chosen == null
+                || copies.stream()
+                        .anyMatch(copy -> copy.getValue().isNewerThan(chosen.lastTerm(), chosen.lastIndex()))) {
+            throw new IllegalStateException("discard no copy, because the newest is not sound: " + plansByHost);
         }
         return Objects.requireNonNull(newest);
     }

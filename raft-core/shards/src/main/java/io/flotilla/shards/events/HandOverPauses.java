@@ -25,7 +25,7 @@ public final class HandOverPauses implements LeaderCalls {
     private static final long MARGIN_MS = 500;
     /** The longest call for which a balancer pauses a group. */
     private static final long LONG_CALL_MS = 7_000;
-    /** For this long after a call, the group counts as having more like it. That outlasts the pauses between retries. */
+    /** For this long after a call, a group counts as having more like it. That outlasts the pauses between retries. */
     private static final long REMEMBER_MS = 60_000;
 
     /** A running handler. Compared by identity. */
