@@ -29,6 +29,9 @@ public sealed interface LocalInput {
     /** Starts an election now, regardless of the timer. */
     record Campaign() implements LocalInput {}
 
+    /** Makes a replica without a leader send a pre-vote. It starts no election, and leaves the timer as it is. */
+    record AskForLeader() implements LocalInput {}
+
     /**
      * Appends a block that was built for exactly the next index and the current term. The replica must be the leader.
      */

@@ -51,6 +51,13 @@ final class Election {
         }
     }
 
+    /** A candidate must not ask, because its pre-vote would name a later term than its vote requests. */
+    void askForLeader() {
+        if (raft.leaderId() == 0 && raft.role().kind() != RoleKind.CANDIDATE && raft.hasNextTerm()) {
+            sendPreVoteToVoters();
+        }
+    }
+
     void sendPreVoteToVoters() {
         IndexedMembership replicas = raft.replicas();
         for (int i = 0; i < replicas.size(); i++) {

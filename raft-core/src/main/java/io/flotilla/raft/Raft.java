@@ -158,6 +158,8 @@ final class Raft {
             onTick();
         } else if (input instanceof LocalInput.Campaign) {
             election().campaign(false);
+        } else if (input instanceof LocalInput.AskForLeader) {
+            election().askForLeader();
         } else if (input instanceof LocalInput.Resume && role.kind() != RoleKind.LEADER) {
             leaderHeardNs = now;
             timer.restart(now);

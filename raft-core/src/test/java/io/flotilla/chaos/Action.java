@@ -81,6 +81,8 @@ public record Action(Kind kind, int replica, int argument) {
         CAMPAIGN(Actor.REPLICA, Argument.NONE),
         /** Ends the election timeout, as the engine does for a replica that was suspended. */
         ELECTION_DUE(Actor.REPLICA, Argument.NONE),
+        /** Sends a pre-vote without an election, as the engine does for a replica that has restarted. */
+        ASK_FOR_LEADER(Actor.REPLICA, Argument.NONE),
         /** Reports that the leader is presumed dead. */
         LEADER_LOST(Actor.REPLICA, Argument.NONE),
         /** Resumes the timers after a suspension. */

@@ -91,6 +91,7 @@ final class ScheduleGenerator {
             case CRASH, CAMPAIGN, TRANSFER, ADD, LAPSE, SEND_COMMIT -> sometimes(1);
             case RESTART,
                     ELECTION_DUE,
+                    ASK_FOR_LEADER,
                     RESUME,
                     SEND_MATCH,
                     OVERDUE,

@@ -157,6 +157,7 @@ public final class ScheduleRun {
             case TIMEOUT -> can.timeOut;
             case SWEEP -> node.hasDeferred();
             case CAMPAIGN, ELECTION_DUE -> raft.role() != RoleKind.LEADER;
+            case ASK_FOR_LEADER -> raft.leaderId() == 0;
             case LEADER_LOST, SUPPORT, LAPSE -> raft.role() != RoleKind.LEADER && raft.leaderId() != 0;
             case READ -> node.config().mayCampaign(); // a witness serves no reads
             case COMPACT -> can.save;
@@ -216,6 +217,7 @@ public final class ScheduleRun {
             }
             case CAMPAIGN -> node.step(new LocalInput.Campaign());
             case ELECTION_DUE -> node.step(new LocalInput.ElectionDue());
+            case ASK_FOR_LEADER -> node.step(new LocalInput.AskForLeader());
             case LEADER_LOST -> node.step(new LocalInput.LeaderLost());
             case RESUME -> node.step(new LocalInput.Resume(ProtocolCluster.ELECTION_TIMEOUT_NS));
             case SUPPORT -> {

@@ -64,6 +64,7 @@ final class ScheduleTrace {
                     case TIMEOUT, ELECTION_DUE -> "times out";
                     case ELAPSE -> "sees " + ScheduleRun.ELAPSED_MS[argument] + " ms pass, and the others 10 % more";
                     case CAMPAIGN -> "starts an election";
+                    case ASK_FOR_LEADER -> "asks for its leader";
                     case LEADER_LOST -> "presumes its leader dead";
                     case RESUME -> "resumes its timers";
                     case SUPPORT -> "and its leader rely on pulses";

@@ -8,6 +8,9 @@ import java.io.IOException;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,6 +26,22 @@ import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 @Tag("long")
 class PlantedMistakeTest {
     private static final int MAX_ACTIONS = 40;
+    private static final @Nullable String SEARCH = System.getProperty(Schedules.SEARCH_PROPERTY);
+
+    /** A search ends at its first failure, and about one schedule in 2,000 reaches the rarest mistake. */
+    @BeforeAll
+    static void searchLonger() {
+        System.setProperty(Schedules.SEARCH_PROPERTY, "15000");
+    }
+
+    @AfterAll
+    static void restoreSearch() {
+        if (SEARCH == null) {
+            System.clearProperty(Schedules.SEARCH_PROPERTY);
+        } else {
+            System.setProperty(Schedules.SEARCH_PROPERTY, SEARCH);
+        }
+    }
 
     @ParameterizedTest
     @EnumSource

@@ -55,6 +55,7 @@ public final class Hibernation implements ReplicaHooks {
     private final LapseQueue lapses;
     private final IdleReplicas idle;
     private final AwaitedHosts awaited;
+    private final RestartedReplicas restarted;
     private long membersRetriedNs;
 
     /** @param seed a random number that distinguishes this worker from all others, and from its earlier runs */
@@ -82,6 +83,7 @@ public final class Hibernation implements ReplicaHooks {
         this.scheduler = new ElectionScheduler(pacer, groups, timers, peers, pulses);
         this.lapses = new LapseQueue(groups, timers, agreements, 2 * limits.manyAwake(), this::applyLapse);
         this.awaited = new AwaitedHosts(links, scheduler, limits.pacedRounds());
+        this.restarted = new RestartedReplicas(scheduler);
         this.idle = new IdleReplicas(config.hibernation(), seed, scheduler, agreements, losses, awaited, outbound);
     }
 
@@ -159,6 +161,7 @@ public final class Hibernation implements ReplicaHooks {
                 && message.from() == scheduler.firstCandidate(replica)) {
             pacer.onPeerProgress(timers.protocolNowNs());
         }
+        restarted.onMessage(replica, message);
         if (replica.sleep().awaitsLeader() && message.from() == replica.raft().leaderId()) {
             replica.sleep().onLeaderHeard();
         }
@@ -305,6 +308,7 @@ public final class Hibernation implements ReplicaHooks {
      * Wakes the leaders whose member on that host may never have been started. Such a member cannot wake its leader.
      */
     public void onReachable(String host) {
+        restarted.onConnected(host);
         boolean forbidsSleep = peers.lacksFeature(host, Handshake.HIBERNATION);
         for (Replica replica : groups.all()) {
             if (forbidsSleep && replica.memberOn(host) != 0) {
@@ -428,6 +432,11 @@ public final class Hibernation implements ReplicaHooks {
     }
 
     @Override
+    public void onRestarted(Replica replica) {
+        restarted.add(replica);
+    }
+
+    @Override
     public boolean tryAcquireElectionSlot(Replica replica) {
         if (!replica.sleep().isAwake()) {
             return false;
@@ -447,10 +456,11 @@ public final class Hibernation implements ReplicaHooks {
 
     /** Whether replicas or lapses are queued, so that the worker must run again soon. */
     public boolean hasBacklog() {
-        return pacer.hasBacklog() || lapses.hasWaiting();
+        return pacer.hasBacklog() || lapses.hasWaiting() || !restarted.isEmpty();
     }
 
     public void wakeQueued() {
+        restarted.advance();
         pacer.wakeQueued(timers.protocolNowNs(), timers.backlogNs(), replica -> {
             if (replica.sleep().phase() != Phase.UNSURE || scheduler.campaignsFirst(replica)) {
                 wakeAndElect(replica);

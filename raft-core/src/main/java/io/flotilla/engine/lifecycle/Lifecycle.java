@@ -334,6 +334,8 @@ public final class Lifecycle {
         if ((isOnlyVoter(replica) || (start.bootstrap() != null && campaignsFirst(handle)))
                 && groups.hooks().tryAcquireElectionSlot(replica)) {
             groups.input(replica, new LocalInput.Campaign());
+        } else if (start.bootstrap() == null) {
+            groups.hooks().onRestarted(replica);
         }
     }
 

@@ -27,6 +27,9 @@ public interface ReplicaHooks {
     /** Called when a replica has become active. */
     default void onStarted(Replica replica) {}
 
+    /** Follows {@link #onStarted} for a replica that has run before, and starts no election at once. */
+    default void onRestarted(Replica replica) {}
+
     /**
      * Called when a member that gets no heartbeats, because it relies on pulses, has not answered its leader for a
      * while.

@@ -136,6 +136,7 @@ class UnreadCommandsTest {
             }
             fleet.start(host);
         }
+        fleet.await(fleet.host(3).ready(1, TIMEOUT)); // the two restarted replicas may elect a new leader
 
         assertThat(fleet.write(1).value()).isEqualTo(2);
         assertThat(fleet.count(3)).isEqualTo(2L);

@@ -64,6 +64,11 @@ class EpisodeTest {
     }
 
     @Test
+    void returningHostsDeposeNoLeader() {
+        forEachSeed(4 * SEEDS, ReturningHosts::run);
+    }
+
+    @Test
     void editedMembersStartNoSecondGroup() {
         forEachSeed(4 * SEEDS, EditedMembers::run);
     }

@@ -1,0 +1,138 @@
+package io.flotilla.engine.hibernation;
+
+import io.flotilla.engine.worker.ActiveReplicas;
+import io.flotilla.model.LocalInput;
+import io.flotilla.model.Message;
+import io.flotilla.raft.RoleKind;
+import io.flotilla.replica.Replica;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Spares a restarted replica the wait for an election timeout. It asks for its leader with a pre-vote, at its start and
+ * when a peer connects. A leader then sends heartbeats. Only a member without a leader answers or asks too, and that
+ * makes the group's first candidate start its election. Owned by the step worker.
+ *
+ * <p>Safety: the question changes no term and no vote, and the election is that of a timer that runs fast. A leader
+ * stays while a quorum hears it, because those members ignore both.
+ *
+ * <p>Elections take the pacer's slots. The questions have no queue, so a worker with many replicas asks none.
+ */
+final class RestartedReplicas {
+    /** A question from a lower id makes a pre-candidate withdraw, so a replica may have to start again. */
+    private static final int MAX_ELECTIONS = 3;
+
+    /** A peer drops this host's messages until it has recorded its restart, so a question is repeated, ever later. */
+    private static final long FIRST_PAUSE_NS = 100_000_000L;
+
+    private static final class Wait {
+        /** By then, the replica's own timer has expired. */
+        final long untilNs;
+
+        long askAtNs;
+        long pauseNs;
+        /** Whether a member has answered since the last connection. */
+        boolean heard;
+
+        boolean campaigns;
+        int elections;
+
+        Wait(long untilNs) {
+            this.untilNs = untilNs;
+        }
+
+        void askFrom(long nowNs) {
+            askAtNs = nowNs;
+            pauseNs = FIRST_PAUSE_NS;
+        }
+    }
+
+    private final ElectionScheduler scheduler;
+    private final ActiveReplicas groups;
+    private final Map<Replica, Wait> waiting = new LinkedHashMap<>();
+
+    RestartedReplicas(ElectionScheduler scheduler) {
+        this.scheduler = scheduler;
+        this.groups = scheduler.groups();
+    }
+
+    void add(Replica replica) {
+        if (!groups.areManyAwake() && groups.suspendedCount() == 0) {
+            long nowNs = scheduler.timers().protocolNowNs();
+            Wait wait = new Wait(nowNs + 2 * replica.electionTimeoutNs());
+            wait.askFrom(nowNs);
+            waiting.put(replica, wait);
+        }
+    }
+
+    /** The earlier questions to that host may have been dropped. */
+    void onConnected(String host) {
+        waiting.forEach((replica, wait) -> {
+            if (replica.memberOn(host) != 0) {
+                wait.heard = false;
+                wait.askFrom(scheduler.timers().protocolNowNs());
+            }
+        });
+    }
+
+    /** Call before the replica handles the message. */
+    void onMessage(Replica replica, Message message) {
+        Wait wait = waiting.isEmpty() ? null : waiting.get(replica);
+        if (wait != null && message instanceof Message.PreVote question) {
+            long first = scheduler.firstCandidate(replica);
+            wait.campaigns |= first == replica.key().replicaId()
+                    || (first == question.from() && replica.raft().suspension().isBetterCandidate(question));
+        } else if (wait != null && message instanceof Message.PreVoteResponse) {
+            wait.heard = true;
+            wait.campaigns |= wait.elections == 0 && scheduler.campaignsFirst(replica);
+        }
+    }
+
+    boolean isEmpty() {
+        return waiting.isEmpty();
+    }
+
+    /** Call every few milliseconds while this is not empty. */
+    void advance() {
+        if (waiting.isEmpty()) {
+            return;
+        }
+        long nowNs = scheduler.timers().protocolNowNs();
+        waiting.entrySet().removeIf(each -> nowNs - each.getValue().untilNs >= 0 || !lacksLeader(each.getKey()));
+        for (Map.Entry<Replica, Wait> each : List.copyOf(waiting.entrySet())) {
+            Replica replica = each.getKey();
+            Wait wait = each.getValue();
+            if (wait.campaigns && tryCampaign(replica, wait, nowNs)) {
+                wait.campaigns = false;
+            } else if (!wait.heard
+                    && wait.elections == 0
+                    && nowNs - wait.askAtNs >= 0
+                    && groups.turns().tryElectOrCheck(replica)) {
+                wait.askAtNs = nowNs + wait.pauseNs;
+                wait.pauseNs *= 2;
+                groups.input(replica, new LocalInput.AskForLeader());
+            }
+        }
+    }
+
+    private boolean lacksLeader(Replica replica) {
+        return groups.contains(replica)
+                && replica.isActive()
+                && replica.sleep().isAwake()
+                && !replica.sleep().sawCandidate()
+                && replica.raft().leaderId() == 0
+                && replica.raft().role() != RoleKind.CANDIDATE;
+    }
+
+    private boolean tryCampaign(Replica replica, Wait wait, long nowNs) {
+        if (wait.elections == MAX_ELECTIONS
+                || !replica.raft().suspension().isWillingCandidate()
+                || (wait.elections == 0 && !scheduler.pacer().tryAcquireSlot(replica, nowNs))) {
+            return false;
+        }
+        wait.elections++;
+        groups.input(replica, new LocalInput.Campaign());
+        return true;
+    }
+}
