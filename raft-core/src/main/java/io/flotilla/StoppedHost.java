@@ -78,7 +78,18 @@ public final class StoppedHost implements AutoCloseable {
      * @throws FlotillaException.InvalidRequest if the plan is not the current one, or has an obstacle
      */
     public void repair(RepairPlan plan) {
-        repairs.repair(plan);
+        repairs.repair(plan, 0);
+    }
+
+    /**
+     * As {@link #repair(RepairPlan)}, for a recovery to the generation of {@code cluster}. The group then assigns higher
+     * replica ids than the repairs of earlier generations did, also those that this host has missed. A host that has
+     * deleted a replica refuses all ids up to that replica's.
+     *
+     * @since 0.12
+     */
+    public void repair(RepairPlan plan, ClusterId cluster) {
+        repairs.repair(plan, cluster.generation());
     }
 
     /**

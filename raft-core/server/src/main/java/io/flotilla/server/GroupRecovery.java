@@ -96,6 +96,7 @@ final class GroupRecovery {
     private RecoveryPlan.Group continueWith(StoredCopy reference, Optional<StoredCopy> candidate) {
         List<StoredCopy> current = copies.stream()
                 .filter(copy -> copy.sharesHistory(reference) && copy.mayStay())
+                .filter(copy -> !copy.isEmptyAndUnknownTo(reference))
                 .toList();
         List<StoredCopy> voting = current.stream().filter(StoredCopy::canVote).toList();
         Optional<StoredCopy> electable =

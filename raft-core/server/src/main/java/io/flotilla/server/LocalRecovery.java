@@ -1,5 +1,6 @@
 package io.flotilla.server;
 
+import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupState;
 import io.flotilla.NodeHost;
@@ -77,7 +78,8 @@ record LocalRecovery(NodeHost host, ServerIdentity identity) {
                 }
             }
         }
-        due.forEach(stopped::repair);
+        ClusterId cluster = Objects.requireNonNull(record.clusterId());
+        due.forEach(log -> stopped.repair(log, cluster));
         if (part.disabled() != null) {
             // The plan counts no vote of those servers: each of their copies is repaired by now, or stays stopped.
             stopped.acceptRollbackOf(part.disabled());

@@ -2,6 +2,7 @@ package io.flotilla.server;
 
 import io.flotilla.LogOutline;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Objects;
 
 /**
@@ -44,6 +45,20 @@ record StoredCopy(Inspection owner, Inspection.Replica log, boolean missedRecove
     /** An empty log belongs to every history. */
     boolean sharesHistory(StoredCopy other) {
         return log.lastTerm() == 0 || log.history() == other.log.history();
+    }
+
+    /**
+     * Whether the log is empty, and the other copy's membership lacks this replica. A history that is given up may have
+     * added it. No leader would ever contact it, or report its removal.
+     */
+    boolean isEmptyAndUnknownTo(StoredCopy other) {
+        if (log.lastTerm() != 0 || other.log.lastTerm() == 0) {
+            return false;
+        }
+        return (!other.log.members().contains(server())
+                || other.log.quorums().stream()
+                        .flatMap(List::stream)
+                        .anyMatch(voter -> voter.server().equals(server()) && voter.replicaId() != log.replicaId()));
     }
 
     /** The last entry that both logs are known to have; 0 if their outlines do not tell. */

@@ -35,6 +35,27 @@ class RecoveryPlannerTest {
     }
 
     @Test
+    void emptyCopyStaysOnlyIfTheKeptHistoryHasItAsAMember() {
+        assertDecision(decide(log("d", 3, 9, "ade"), log("e", 0, 0, "d")), Step.KEEP, "d");
+        assertDecision(decide(log("d", 3, 9, "d"), log("e", 0, 0, "a")), Step.KEEP, "d", "e");
+
+        List<Inspection.Voter> voters = List.of(
+                new Inspection.Voter('c', "c", 0), new Inspection.Voter('d', "d", 0), new Inspection.Voter(7, "e", 0));
+        List<Inspection> files = new ArrayList<>(List.of(server("e", CLUSTER, log("e", 0, 0, "a"))));
+        for (String id : List.of("c", "d")) {
+            List<String> members = List.of("c", "d", "e");
+            files.add(server(
+                    id,
+                    CLUSTER,
+                    new Inspection.Replica(
+                            1, 3, 9, 9, members, "", id.charAt(0), 7, 0, List.of(voters), false, false, "")));
+        }
+        assertThat(plan(files).groups().get(0).discards())
+                .as("the member on that server has another replica id")
+                .containsExactly("e");
+    }
+
+    @Test
     void higherTermBeatsLongerLog() {
         assertDecision(decide(log("d", 3, 90, "abcde"), log("e", 4, 7, "abcde")), Step.REPAIR, "e", "d");
     }
@@ -334,6 +355,13 @@ class RecoveryPlannerTest {
                         1, "orders", CLUSTER + "-2-" + CLUSTER, CLUSTER, "d", 5, false, stale.replicas(), "")
                 .sealed();
         assertThat(plan(List.of(unstarted, recovered)).groups()).isEqualTo(groups);
+    }
+
+    @Test
+    void emptyCopyOfAnotherHistoryDoesNotHideAMissedRecovery() {
+        Inspection invited = server("e", CLUSTER + "-1-" + CLUSTER, log("e", 0, 0, "a"));
+        RecoveryPlan plan = plan(List.of(server("d", CLUSTER, log("d", 3, 9, "d")), invited));
+        assertDecision(plan.groups().get(0), Step.REPAIR, "d", "e");
     }
 
     @Test

@@ -141,7 +141,7 @@ public final class OfflineRepair {
                         before.features().applicationVersion()));
     }
 
-    public void repair(RepairPlan plan) {
+    public void repair(RepairPlan plan, int generation) {
         GroupRecord group = host.groupRecord(plan.groupId());
         RepairPlan now = plan(group);
         RecoveredLog log = host.logs.get(new ReplicaKey(group.groupId(), group.replicaId()));
@@ -151,10 +151,11 @@ public final class OfflineRepair {
         }
         long index = plan.lastIndex() + 1;
         long term = Repair.nextTerm(Math.max(log.hardState().term(), plan.lastTerm()), plan.replicaId());
+        Membership after = withIdsOf(generation, plan.after());
         EntryBlock entry = EntryBlockBuilder.single(
-                EntryKind.MEMBERSHIP, MembershipCodec.encode(plan.after()), index, term, group.groupUid());
+                EntryKind.MEMBERSHIP, MembershipCodec.encode(after), index, term, group.groupUid());
         List<MembershipEntry> memberships = new ArrayList<>(memberships(group, log));
-        memberships.add(new MembershipEntry(index, term, plan.after()));
+        memberships.add(new MembershipEntry(index, term, after));
         HardState hardState = new HardState(term, plan.replicaId(), index);
         long writeId = log.lastWriteId() + 1;
         WriteBatch batch = new WriteBatch();
@@ -167,6 +168,16 @@ public final class OfflineRepair {
         TermRuns terms = log.terms().copy();
         terms.append(index, index, term);
         host.logs.put(log.key(), new RecoveredLog(log.key(), log.groupUid(), hardState, terms, writeId));
+    }
+
+    /** Also skips the ids of the generations that the log has missed. A repair's term uses the last three digits. */
+    private static Membership withIdsOf(int generation, Membership sole) {
+        long highest = sole.highestReplicaId();
+        return Membership.of(
+                        sole.members(),
+                        sole.outgoing(),
+                        Math.max(highest, generation * PASSED_IDS + highest % PASSED_IDS))
+                .withFeatures(sole.features());
     }
 
     public void reenable(Set<Long> keptStopped) {

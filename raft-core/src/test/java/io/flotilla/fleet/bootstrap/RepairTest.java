@@ -3,6 +3,7 @@ package io.flotilla.fleet.bootstrap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.RepairPlan;
@@ -73,6 +74,44 @@ class RepairTest {
         restart(1);
         sim.await(stage.host("h1").ready(1, TIMEOUT));
         assertThat(sim.await(stage.host("h1").read(1, "count", TIMEOUT))).isEqualTo(7L);
+    }
+
+    @Test
+    void hostRejoinsAfterItsReplicaOfAnEarlierGenerationIsDiscarded() {
+        stopped();
+        repair("h1", 1);
+        discard("h2");
+        restart(1);
+        join(2, 1);
+        stage.crash("h1");
+        stage.crash("h2");
+
+        repair("h3", 2);
+        discard("h2");
+        stage.wipe("h1");
+        restart(3);
+
+        join(2, 3);
+    }
+
+    private void repair(String host, int generation) {
+        ClusterId cluster = new ClusterId("0".repeat(16), generation, "1".repeat(16));
+        try (StoppedHost stopped = stage.stopped(host)) {
+            stopped.plans().forEach(plan -> stopped.repair(plan, cluster));
+        }
+    }
+
+    private void discard(String host) {
+        try (StoppedHost stopped = stage.stopped(host)) {
+            stopped.discard(1);
+        }
+    }
+
+    private void join(long host, long leader) {
+        stage.start("h" + host).startReplica(GroupConfig.joining(1), CounterMachine.factory());
+        sim.await(sim.host(leader).ready(1, TIMEOUT));
+        sim.await(sim.host(leader).addMember(1, "h" + host, "h" + host + ":1", TIMEOUT));
+        assertThat(sim.await(sim.host(host).read(1, "count", TIMEOUT))).isEqualTo(5L);
     }
 
     @Test
