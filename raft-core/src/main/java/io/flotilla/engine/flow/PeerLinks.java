@@ -260,6 +260,12 @@ public final class PeerLinks {
         return peer == null || !peer.wasHeard || nowNs - peer.heardNs >= timeoutNs;
     }
 
+    /** Whether a frame of that host has arrived, which shows that it has connected to this host. */
+    public boolean hasSent(String hostId) {
+        Peer peer = peers.get(hostId);
+        return peer != null && peer.hasSent;
+    }
+
     public Silences silences(String hostId) {
         return peer(hostId).silences;
     }

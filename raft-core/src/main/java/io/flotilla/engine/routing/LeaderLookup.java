@@ -243,12 +243,15 @@ final class LeaderLookup {
 
     /**
      * Whether requests can be forwarded to that host. A connected host drops them until it has persisted this host's
-     * store incarnation. A disconnected host counts as accepting, because sending to it fails at once.
+     * store incarnation, and cannot answer until it has connected too. A disconnected host counts as accepting, because
+     * sending to it fails at once.
      */
     private boolean acceptsRequests(String leaderHost) {
         return !leaderHost.isEmpty()
                 && !peers.isOwn(leaderHost)
-                && ((peers.incarnations().acceptsRequests(leaderHost) && !isSilent(leaderHost))
+                && ((peers.incarnations().acceptsRequests(leaderHost)
+                                && outbound.links().hasSent(leaderHost)
+                                && !isSilent(leaderHost))
                         || !isConnected(peers.transport().connections().get(leaderHost)));
     }
 
