@@ -25,6 +25,7 @@ import picocli.CommandLine.Option;
 public final class BusyBench {
     private static final int MAX_WAIT_SECONDS = 600;
     private static final long POLL_MS = 50;
+    private static final long DOWN_MS = 5_000;
 
     @Option(names = "--groups", description = "Groups, each with three replicas and one outstanding write.")
     private int groups = 2_000;
@@ -35,7 +36,7 @@ public final class BusyBench {
     @Option(
             names = "--starts",
             description =
-                    "No load: time the first start, add 100 rows to each group, kill all hosts, and time their restart.")
+                    "No load: time the first start, add 100 rows to each group, and time the restart of all hosts and of one.")
     private boolean starts;
 
     @Option(
@@ -84,6 +85,7 @@ public final class BusyBench {
             if (bench.starts) {
                 bench.ask(bench.hosts, BusyHost.FILL);
                 bench.measureRestartOfAll(line);
+                bench.measureIdleRestart(line);
             } else if (bench.killsAll) {
                 bench.measureLoad(line);
                 bench.measureRestartOfAll(line);
@@ -130,6 +132,16 @@ public final class BusyBench {
         awaitReady(startNs);
         line.put("restart_s", secondsSince(startNs))
                 .put(starts ? "peak_rss_mb" : "peak_rss_with_restart_mb", peakResidentKb / 1024);
+    }
+
+    /** The other hosts have elected new leaders before the host returns. */
+    private void measureIdleRestart(JsonLine line) throws IOException, InterruptedException {
+        ChildJvm.kill(hosts.get(0));
+        Thread.sleep(DOWN_MS);
+        long startNs = System.nanoTime();
+        hosts.set(0, launch(0));
+        awaitReady(startNs);
+        line.put("restart_of_one_s", secondsSince(startNs));
     }
 
     private String[] hostFlags() {
