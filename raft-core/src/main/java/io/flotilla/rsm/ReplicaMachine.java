@@ -176,6 +176,10 @@ public final class ReplicaMachine {
         return home;
     }
 
+    public boolean isInSharedStore() {
+        return home != null && !(home instanceof ReplicaDirectory);
+    }
+
     /** Null unless this is a directory state machine. */
     public @Nullable ReplicaDirectory directory() {
         return home instanceof ReplicaDirectory directory ? directory : null;

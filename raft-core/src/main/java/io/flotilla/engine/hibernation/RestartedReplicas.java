@@ -17,7 +17,8 @@ import java.util.Map;
  * <p>Safety: the question changes no term and no vote, and the election is that of a timer that runs fast. A leader
  * stays while a quorum hears it, because those members ignore both.
  *
- * <p>Elections take the pacer's slots. The questions have no queue, so a worker with many replicas asks none.
+ * <p>Elections take the pacer's slots. The questions have no queue, so a replica asks none if its worker has many
+ * others, or some that sleep.
  */
 final class RestartedReplicas {
     /** A question from a lower id makes a pre-candidate withdraw, so a replica may have to start again. */

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compacts the logs of one step worker's replicas. On-disk state machines sync one at a time, and entries that are both
- * synced and replicated to every member are discarded. Leaders announce the fully replicated index. They also do so for
+ * Compacts the logs of one step worker's replicas. On-disk state machines sync, and entries that are both synced and
+ * replicated to every member are discarded. Leaders announce the fully replicated index. They also do so for
  * in-memory state machines, whose replicas compact their own logs after a snapshot. Owned by the step worker.
  */
 public final class Compaction {
@@ -93,9 +93,22 @@ public final class Compaction {
         groups.touch(replica);
         announceMinMatch(replica, 1);
         if (replica.isOnDisk() && replica.snapshots().retained().awaitsCover()) {
-            syncs.addUrgent(replica);
+            syncSoon(replica);
         }
         discardUnneeded(replica);
+    }
+
+    /** The replicas of a shared store need not take turns, because one flush serves all of them. */
+    private void syncSoon(Replica replica) {
+        if (sharesSyncs(replica)) {
+            SyncQueue.tryStart(replica, groups);
+        } else {
+            syncs.addUrgent(replica);
+        }
+    }
+
+    private static boolean sharesSyncs(Replica replica) {
+        return replica.handle().machine().isInSharedStore();
     }
 
     /** Starts the next sync, unless one is in progress. Call about once a second, because a sync may hang. */
@@ -113,8 +126,12 @@ public final class Compaction {
     private void compact(Replica replica) {
         if (replica.isOnDisk()) {
             // On a disk that is low, deletions must reach the files soon.
-            if (replica.snapshots().unsyncedBytes() >= URGENT_SYNC_BYTES || space.isStateDiskLow()) {
-                syncs.addUrgent(replica);
+            if (replica.snapshots().unsyncedBytes() >= URGENT_SYNC_BYTES
+                    || space.isStateDiskLow()
+                    || (sharesSyncs(replica)
+                            && replica.raft().matchedByAll()
+                                    > replica.snapshots().coveredIndex())) {
+                syncSoon(replica);
             } else {
                 syncs.addPaced(replica);
             }
@@ -144,6 +161,10 @@ public final class Compaction {
         }
         if (groups.contains(replica) && replica.snapshots().retained().takeCovered()) {
             discardUnneeded(replica);
+        } else if (problem == null
+                && sharesSyncs(replica)
+                && replica.snapshots().retained().awaitsCover()) {
+            syncSoon(replica); // the first of two syncs may cover only an earlier state
         }
         syncs.onEnd(replica, groups, nowNs);
     }

@@ -88,14 +88,22 @@ final class SyncQueue {
     private static @Nullable Replica startFirst(ArrayDeque<Replica> queue, WorkList list, ActiveReplicas groups) {
         for (Replica replica = queue.poll(); replica != null; replica = queue.poll()) {
             replica.setListed(list, false);
-            if (groups.contains(replica)
-                    && replica.failure() == null
-                    && !replica.isSyncWaiting()
-                    && replica.requestSync()) {
-                groups.touch(replica);
+            if (tryStart(replica, groups)) {
                 return replica;
             }
         }
         return null;
+    }
+
+    /** Starts a sync now. Returns false if the replica needs none, or waits for one. */
+    static boolean tryStart(Replica replica, ActiveReplicas groups) {
+        boolean starts = groups.contains(replica)
+                && replica.failure() == null
+                && !replica.isSyncWaiting()
+                && replica.requestSync();
+        if (starts) {
+            groups.touch(replica);
+        }
+        return starts;
     }
 }

@@ -239,7 +239,7 @@ final class GroupIndex {
             markBlockDead(log, 0, chunks);
             log.dropFirst();
         }
-        log.releaseUnused();
+        log.releaseUnused(Math.max(1, byGroup.size()));
         moveSummary(log, staged.summarySequence, staged.summaryOrigin, chunks);
     }
 

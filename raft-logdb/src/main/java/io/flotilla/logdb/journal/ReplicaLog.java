@@ -18,6 +18,14 @@ final class ReplicaLog {
     /** An array for at most this many blocks never shrinks. */
     private static final int SMALL_BLOCKS = 16;
 
+    /**
+     * The capacity that all logs of a store may keep after their compactions: 36 MB. A busy log soon needs it again, and
+     * each replaced array would be garbage in the old generation.
+     */
+    private static final int SPARE_BLOCKS = 1_500_000;
+
+    private static final int MAX_SPARE_BLOCKS = 256;
+
     private static final int STRIDE = 3;
     private static final int SEQUENCE = 1;
     private static final int PLACE = 2;
@@ -186,9 +194,15 @@ final class ReplicaLog {
         }
     }
 
-    /** Shrinks the array if less than half of it is in use. Call after a series of {@link #dropFirst}. */
-    void releaseUnused() {
-        if (blocks.length > Math.max(SMALL_BLOCKS, 2 * blockCount()) * STRIDE) {
+    /**
+     * Shrinks the array if less than half of it is in use, and it exceeds its share of {@link #SPARE_BLOCKS}. Call after
+     * a series of {@link #dropFirst}.
+     *
+     * @param groups the number of groups in the store
+     */
+    void releaseUnused(int groups) {
+        if (blocks.length > Math.max(SMALL_BLOCKS, 2 * blockCount()) * STRIDE
+                && blocks.length / STRIDE > Math.min(MAX_SPARE_BLOCKS, SPARE_BLOCKS / groups)) {
             moveTo(newArrayAbove(blockCount()));
         }
     }

@@ -63,7 +63,18 @@ public final class SharedRocksDb implements AutoCloseable {
      */
     public static SharedRocksDb open(Path root, long memoryBytes, Consumer<Options> adjust) {
         Path absolute = root.toAbsolutePath().normalize();
-        return open(absolute, new RocksDbStores(absolute, memoryBytes, 0, adjust));
+        Consumer<Options> defaults = options -> compactLessOften(options, Disk.of(absolute));
+        return open(absolute, new RocksDbStores(absolute, memoryBytes, 0, defaults.andThen(adjust)));
+    }
+
+    /**
+     * Each flushed file has rows of all groups, so each compaction of level 0 rewrites the whole next level. Twice the
+     * files halve that work, unless they would not fit into the disk's reserve.
+     */
+    private static void compactLessOften(Options options, Disk disk) {
+        if (2 * options.writeBufferSize() <= disk.maxMemtableBytes()) {
+            options.setLevel0FileNumCompactionTrigger(2 * options.level0FileNumCompactionTrigger());
+        }
     }
 
     /** Takes over {@code resources}, even if it throws. */

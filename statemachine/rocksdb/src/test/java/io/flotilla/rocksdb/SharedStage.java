@@ -43,8 +43,12 @@ final class SharedStage implements AutoCloseable {
 
     /** @param placed whether placement runs; see {@link #place} */
     SharedStage(Path root, long seed, boolean placed) {
+        this(root, seed, placed, EngineConfig.DEFAULT);
+    }
+
+    SharedStage(Path root, long seed, boolean placed, EngineConfig engine) {
         this.root = root;
-        this.stage = new Stage(HOSTS.size(), seed, EngineConfig.DEFAULT);
+        this.stage = new Stage(HOSTS.size(), seed, engine);
         stage.configure((id, config) -> config.resolver(group -> factory(id)).placement(placed));
         HOSTS.forEach(stage::start);
     }

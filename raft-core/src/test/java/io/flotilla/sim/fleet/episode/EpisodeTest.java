@@ -69,6 +69,11 @@ class EpisodeTest {
     }
 
     @Test
+    void logStaysWithinItsBudgetWithAHostDown() {
+        forEachSeed(4 * SEEDS, AbsentHost::run);
+    }
+
+    @Test
     void editedMembersStartNoSecondGroup() {
         forEachSeed(4 * SEEDS, EditedMembers::run);
     }
