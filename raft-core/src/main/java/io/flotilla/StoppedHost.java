@@ -82,9 +82,9 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     /**
-     * As {@link #repair(RepairPlan)}, for a recovery to the generation of {@code cluster}. The group then assigns higher
-     * replica ids than the repairs of earlier generations did, also those that this host has missed. A host that has
-     * deleted a replica refuses all ids up to that replica's.
+     * As {@link #repair(RepairPlan)}, for a recovery to the generation of {@code cluster}. The group then assigns
+     * higher replica ids than the repairs of earlier generations did, also those that this host has missed. A host that
+     * has deleted a replica refuses all ids up to that replica's.
      *
      * @since 0.12
      */

@@ -322,6 +322,11 @@ public final class RetainedLog {
             return applied.size(0, lastBudgeted, unit);
         }
 
+        /** Makes the sizes omit the entries that have been compacted since the log was divided. */
+        public void dropCompacted() {
+            applied.compactTo(raft.firstIndex() - 1);
+        }
+
         /** Whether freeing that part causes no snapshot beyond those that are needed anyway. */
         public boolean costsNothing(Reason reason) {
             return switch (reason) {

@@ -31,8 +31,11 @@ public final class LogReclaimer {
 
     private static final long REFRESH_NS_PER_REPLICA = 1_000_000L;
 
-    /** The pause above the target, which keeps measuring a small part of the work however many replicas there are. */
+    /** The pause above the budget, which keeps measuring a small part of the work however many replicas there are. */
     private static final long URGENT_NS_PER_REPLICA = 50_000L;
+
+    /** The pause between the target and the budget. It can be long, because growth also causes measurements. */
+    private static final long ABOVE_TARGET_NS_PER_REPLICA = 400_000L;
 
     /** Health reports a log that has exceeded the budget for this long. */
     private static final long REPORT_NS = 15_000_000_000L;
@@ -110,13 +113,18 @@ public final class LogReclaimer {
         boolean exceeded = budget.isExceeded(host, Unit.BYTES) || budget.isExceeded(host, Unit.BLOCKS);
         withinBudgetNs = exceeded && published.replicas > 0 ? withinBudgetNs : nowNs;
         wasAwake |= groups.awakeCount() > 0;
-        boolean urgent = exceeded || isAboveTarget(host) || !published.problems.isEmpty();
-        long intervalNs = urgent
-                ? published.replicas * URGENT_NS_PER_REPLICA
-                : REFRESH_NS + published.replicas * REFRESH_NS_PER_REPLICA;
-        if ((urgent || isOutdated()) && nowNs - measuredNs >= intervalNs) {
+        if (nowNs - measuredNs >= pauseNs(host, exceeded)) {
             reclaim();
         }
+    }
+
+    private long pauseNs(LogUsage host, boolean exceeded) {
+        if (exceeded || !published.problems.isEmpty()) {
+            return published.replicas * URGENT_NS_PER_REPLICA;
+        } else if (isAboveTarget(host)) {
+            return published.replicas * ABOVE_TARGET_NS_PER_REPLICA;
+        }
+        return isOutdated() ? REFRESH_NS + published.replicas * REFRESH_NS_PER_REPLICA : Long.MAX_VALUE;
     }
 
     private boolean isAboveTarget(LogUsage host) {
@@ -127,13 +135,13 @@ public final class LogReclaimer {
         List<Measured> logs = measure();
         for (Unit unit : LogUsage.UNITS) {
             LogUsage host = budget.usage();
-            boolean compacted = false;
+            LogUsage freed = new LogUsage();
             for (Reason reason : LogUsage.REASONS) {
-                compacted |= free(logs, host, reason, unit);
+                free(logs, host, reason, unit, freed);
             }
-            if (compacted) {
-                logs = measure(); // otherwise other workers would free the same excess again
-            }
+            // Otherwise other workers would free the same excess again.
+            published = published.minus(freed);
+            budget.publish(worker, published);
         }
         compaction.syncNext();
         bytesLeft = allowedGrowth(Unit.BYTES);
@@ -222,29 +230,28 @@ public final class LogReclaimer {
     }
 
     /**
-     * Frees this worker's share of the excess that is kept for {@code reason}. Returns whether a log was compacted at
-     * once.
+     * Frees this worker's share of the excess that is kept for {@code reason}. Adds the log that is compacted at once
+     * to {@code freed}.
      */
-    private boolean free(List<Measured> logs, LogUsage host, Reason reason, Unit unit) {
+    private void free(List<Measured> logs, LogUsage host, Reason reason, Unit unit, LogUsage freed) {
         double left = (double) budget.excess(host, reason, unit)
                 * published.size(reason, unit)
                 / Math.max(1, host.size(reason, unit));
         if (left <= 0) {
-            return false;
+            return;
         }
-        boolean compacted = false;
         int woken = 0;
         for (Candidate next : candidates(logs, host, reason, unit)) {
             Replica replica = next.replica;
             if (left > 0 && (replica.sleep().isAwake() || woken++ < MAX_WOKEN)) {
-                long firstIndex = replica.raft().firstIndex();
+                freed.add(next.log);
                 next.log.free(reason, unit);
                 compaction.reclaim(replica);
-                compacted |= replica.raft().firstIndex() > firstIndex;
+                next.log.dropCompacted();
+                freed.subtract(next.log);
                 left -= (double) next.size;
             }
         }
-        return compacted;
     }
 
     /** The logs that are worth freeing: those with much log and little state first. */

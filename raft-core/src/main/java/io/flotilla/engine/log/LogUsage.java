@@ -5,6 +5,7 @@ import io.flotilla.replica.RetainedLog.Parts;
 import io.flotilla.replica.RetainedLog.Reason;
 import io.flotilla.spi.LogSize;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /** The summed sizes of the logs of a step worker or a host. It does not change once {@link LogBudget} has it. */
@@ -25,13 +26,31 @@ final class LogUsage {
     final List<String> problems = new ArrayList<>(0);
 
     void add(Parts log) {
-        totalBytes += log.total(Unit.BYTES);
-        totalBlocks += log.total(Unit.BLOCKS);
+        add(log, 1);
+    }
+
+    void subtract(Parts log) {
+        add(log, -1);
+    }
+
+    private void add(Parts log, int sign) {
+        totalBytes += sign * log.total(Unit.BYTES);
+        totalBlocks += sign * log.total(Unit.BLOCKS);
         for (Unit unit : UNITS) {
             for (Reason reason : REASONS) {
-                sizes[position(reason, unit)] += log.size(reason, unit);
+                sizes[position(reason, unit)] += sign * log.size(reason, unit);
             }
         }
+    }
+
+    /** A copy without the log that was freed. */
+    LogUsage minus(LogUsage freed) {
+        LogUsage rest = new LogUsage();
+        rest.add(this);
+        Arrays.setAll(rest.sizes, i -> sizes[i] - freed.sizes[i]);
+        rest.totalBytes -= freed.totalBytes;
+        rest.totalBlocks -= freed.totalBlocks;
+        return rest;
     }
 
     /** Counts log that nothing can free now. */

@@ -19,8 +19,8 @@ final class ReplicaLog {
     private static final int SMALL_BLOCKS = 16;
 
     /**
-     * The capacity that all logs of a store may keep after their compactions: 36 MB. A busy log soon needs it again, and
-     * each replaced array would be garbage in the old generation.
+     * The capacity that all logs of a store may keep after their compactions: 36 MB. A busy log soon needs it again,
+     * and each replaced array would be garbage in the old generation.
      */
     private static final int SPARE_BLOCKS = 1_500_000;
 
@@ -195,8 +195,8 @@ final class ReplicaLog {
     }
 
     /**
-     * Shrinks the array if less than half of it is in use, and it exceeds its share of {@link #SPARE_BLOCKS}. Call after
-     * a series of {@link #dropFirst}.
+     * Shrinks the array if less than half of it is in use, and it exceeds its share of {@link #SPARE_BLOCKS}. Call
+     * after a series of {@link #dropFirst}.
      *
      * @param groups the number of groups in the store
      */
