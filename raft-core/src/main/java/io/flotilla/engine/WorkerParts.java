@@ -142,7 +142,6 @@ final class WorkerParts {
         bootstrapQueries = new BootstrapQueries(number, firstRequestId, context.peers(), timers, outbound);
         bootstrapChecks = new BootstrapChecks(
                 lifecycle,
-                starting,
                 memberStarts,
                 bootstrapQueries,
                 context.incarnations().peerGroups());

@@ -258,7 +258,7 @@ public final class HostGroups implements Groups, LeaderCalls.Host {
         Set<Long> held = new TreeSet<>();
         for (ReplicaCatalog.Entry entry : catalog.all()) {
             long groupId = entry.group.groupId();
-            lifecycle.slots.setLeftStopped(groupId, false);
+            lifecycle.slots.setIntent(groupId, ReplicaCatalog.Intent.RUN);
             if (guard != null && !guard.mayStart(groupId, entry.group.replicaId())) {
                 held.add(groupId);
             }

@@ -1,7 +1,5 @@
 package io.flotilla.raft;
 
-import java.util.Locale;
-
 /** The roles of a replica. */
 public enum RoleKind {
     FOLLOWER,
@@ -9,12 +7,5 @@ public enum RoleKind {
     CANDIDATE,
     LEADER,
     LEARNER,
-    WITNESS;
-
-    private final String describe = name().toLowerCase(Locale.ROOT);
-
-    /** The name in lower case, as operators see it. */
-    public String describe() {
-        return describe;
-    }
+    WITNESS
 }

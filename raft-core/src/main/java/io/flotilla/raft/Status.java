@@ -1,12 +1,15 @@
 package io.flotilla.raft;
 
+import org.jspecify.annotations.Nullable;
+
 /** Describes why a replica makes no progress. */
 final class Status {
     private static final long NANOS_PER_MS = 1_000_000;
 
     private Status() {}
 
-    static String of(Raft raft, long nowNs) {
+    /** Null if nothing hinders the replica. */
+    static @Nullable String of(Raft raft, long nowNs) {
         Role role = raft.role();
         if (role instanceof Leader leader) {
             return ofLeader(raft, leader, nowNs);
@@ -26,7 +29,7 @@ final class Status {
         }
         return raft.log().applyTo() < raft.log().commit()
                 ? "waiting for the log store: " + describeIndexes(raft.log())
-                : "ok";
+                : null;
     }
 
     /** See {@link Serving#awaitedIndex}. */
@@ -64,7 +67,7 @@ final class Status {
                 nowNs - raft.config().electionTimeoutNs() + 1, raft.log().lastIndex());
     }
 
-    private static String ofLeader(Raft raft, Leader leader, long nowNs) {
+    private static @Nullable String ofLeader(Raft raft, Leader leader, long nowNs) {
         StringBuilder text = new StringBuilder();
         RaftLog log = raft.log();
         if (raft.transferTarget() != 0) {
@@ -83,7 +86,7 @@ final class Status {
                 addProgress(text, raft, progress, nowNs);
             }
         }
-        return text.isEmpty() ? "ok" : text.toString();
+        return text.isEmpty() ? null : text.toString();
     }
 
     private static void addProgress(StringBuilder text, Raft raft, Progress progress, long nowNs) {

@@ -20,6 +20,7 @@ import io.flotilla.request.TransferRequest;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -546,7 +547,8 @@ final class PendingRequests {
                         request,
                         new FlotillaException.DeadlineExceeded(
                                 Outcome.NOT_APPLIED,
-                                key + " is not ready: " + replica.describeProgress(protocolNowNs)));
+                                key + " is not ready: "
+                                        + Objects.requireNonNullElse(replica.describeProblem(protocolNowNs), "ok")));
             }
             return over;
         });

@@ -17,6 +17,7 @@ import io.flotilla.request.ReadRequest;
 import io.flotilla.request.ReadyRequest;
 import io.flotilla.request.Request;
 import io.flotilla.request.TransferRequest;
+import io.flotilla.spi.LogSize;
 import io.flotilla.statemachine.CommandFailedException;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.List;
@@ -81,9 +82,15 @@ public final class Replica extends Scheduled {
      * @param batcher shared by the replicas of one worker
      * @param firstReadId a random number of at most 62 bits, so that a late response to an earlier process matches no
      *     read
+     * @param logSize the size of the stored log that is not replayed; null if it is unknown
      */
     public Replica(
-            ReplicaHandle handle, RaftNode raft, ReplicaServices services, ProposalBatcher batcher, long firstReadId) {
+            ReplicaHandle handle,
+            RaftNode raft,
+            ReplicaServices services,
+            ProposalBatcher batcher,
+            long firstReadId,
+            @Nullable LogSize logSize) {
         this.key = raft.key();
         this.groupId = key.groupId();
         this.replicaId = key.replicaId();
@@ -98,11 +105,11 @@ public final class Replica extends Scheduled {
         this.feed = new ApplyFeed(this, raft, handle.machine(), services);
         this.clock = GroupClock.of(this, services);
         this.space = SpacePause.of(raft, handle, services.diskSpace());
-        this.snapshots = new Snapshots(this, raft, feed, services);
+        this.snapshots = new Snapshots(this, raft, feed, services, handle.awaitsUpgrade() ? null : logSize);
         this.status = new StatusPublisher(this, raft, handle, services);
         this.lag = new LagMonitor(this, services);
         if (handle.awaitsUpgrade()) {
-            enterInstallingState(handle.statusText());
+            enterInstallingState(handle.statusText(), logSize);
         }
         publish();
     }
@@ -134,8 +141,8 @@ public final class Replica extends Scheduled {
     }
 
     /** Limits the replica to elections and replication during a snapshot restore. Call before {@link #process}. */
-    public void enterInstallingState(String why) {
-        waitingLog = new WaitingLog(handle.takeWaitingLogSize());
+    public void enterInstallingState(String why, @Nullable LogSize logSize) {
+        waitingLog = new WaitingLog(logSize == null ? new LogSize(0, 0) : logSize);
         statusOverride = why;
         feed.setPaused(true);
         raft.serving().deferElections();
@@ -685,14 +692,16 @@ public final class Replica extends Scheduled {
         services.onLeadership(this);
     }
 
-    /** Why the replica makes no progress; otherwise "ok". */
-    String describeProgress(long nowNs) {
-        String protocol = raft.status(nowNs);
-        if (!protocol.equals("ok")) {
-            protocol += RequiredVersions.describeOldMembers(raft, services);
-        }
+    /** Why the replica makes no progress; null if it does. */
+    @Nullable
+    String describeProblem(long nowNs) {
+        String protocol = raft.problem(nowNs);
         String behind = lag.problem();
-        return behind == null ? protocol : protocol.equals("ok") ? behind : protocol + "; " + behind;
+        if (protocol == null) {
+            return behind;
+        }
+        protocol += RequiredVersions.describeOldMembers(raft, services);
+        return behind == null ? protocol : protocol + "; " + behind;
     }
 
     /** Runs the periodic checks, about once a second. Returns whether the replica must be processed. */

@@ -5,6 +5,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.LeaderInfo;
 import io.flotilla.Outcome;
+import io.flotilla.ReplicaRole;
 import io.flotilla.codec.StoredRecord;
 import io.flotilla.codec.StoredRecord.RetainedLogRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
@@ -18,9 +19,9 @@ import io.flotilla.request.ProposalLimit;
 import io.flotilla.request.RequestMemory;
 import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.rsm.SkippedEntries;
-import io.flotilla.spi.LogSize;
 import io.flotilla.statemachine.CommandFailedException;
 import io.flotilla.statemachine.directory.StateHome;
+import java.util.Locale;
 import java.util.SortedMap;
 import java.util.concurrent.atomic.AtomicLongFieldUpdater;
 import java.util.function.LongConsumer;
@@ -76,8 +77,6 @@ public final class ReplicaHandle {
     private volatile long fetchedBytes;
     private volatile long logBytes;
 
-    private volatile @Nullable LogSize appliedLogSize;
-    private volatile @Nullable LogSize waitingLogSize;
     /** Why this replica cannot fetch a snapshot, or as a leader supply one; null if nothing hinders that. */
     private volatile @Nullable String snapshotFailure;
 
@@ -129,7 +128,8 @@ public final class ReplicaHandle {
         this.memory = memory.budget();
         this.limit = memory.newLimit(config.maxUncommittedBytes());
         LeaderInfo nobody = new LeaderInfo(config.groupId(), 0, "", 0);
-        this.status = new ReplicaStatus(membership, BOOTSTRAP_INDEX, nobody, "waiting", "starting", false);
+        this.status = new ReplicaStatus(
+                membership, BOOTSTRAP_INDEX, nobody, ReplicaPhase.STARTING, ReplicaRole.WAITING, "starting", false);
     }
 
     public ReplicaKey key() {
@@ -170,31 +170,6 @@ public final class ReplicaHandle {
     public long estimatedBytes() {
         SnapshotRecord newest = snapshot();
         return logBytes + (newest == null ? 0 : newest.length());
-    }
-
-    /**
-     * Sets the size of the stored log that will not be replayed; null if it is unknown. Call before the replica starts.
-     */
-    public void restoreAppliedLogSize(@Nullable LogSize size) {
-        appliedLogSize = size;
-    }
-
-    @Nullable
-    LogSize takeAppliedLogSize() {
-        LogSize size = appliedLogSize;
-        appliedLogSize = null;
-        return size;
-    }
-
-    /** Sets the size of the stored log of a replica that starts without a state machine. Call before it starts. */
-    public void restoreWaitingLogSize(LogSize size) {
-        waitingLogSize = size;
-    }
-
-    LogSize takeWaitingLogSize() {
-        LogSize size = waitingLogSize;
-        waitingLogSize = null;
-        return size == null ? new LogSize(0, 0) : size;
     }
 
     void publishLogBytes(long bytes) {
@@ -325,7 +300,7 @@ public final class ReplicaHandle {
                 config.replicaId(),
                 now.membership(),
                 now.membershipIndex(),
-                now.role(),
+                now.role().name().toLowerCase(Locale.ROOT),
                 now.leader(),
                 last,
                 commit,
@@ -418,23 +393,33 @@ public final class ReplicaHandle {
         return failedForSpace;
     }
 
+    /** Publishes that the replica is disabled until its next start. */
+    public void publishFailure(String reason) {
+        publishPhase(ReplicaPhase.FAILED, "failed: " + reason);
+    }
+
+    /** Publishes why an initial member still waits. Its phase stays. */
+    public void publishWaiting(String reason) {
+        publishPhase(status.phase(), "waiting: " + reason);
+    }
+
     void publishQuarantine(String reason, boolean forSpace) {
         failedForSpace = forSpace;
         publishQuarantine(reason);
     }
 
     public void publishQuarantine(String reason) {
-        publishRole(ReplicaStatus.QUARANTINED, "quarantined: " + reason);
+        publishPhase(ReplicaPhase.QUARANTINED, "quarantined: " + reason);
     }
 
     public void publishRemoval() {
-        publishRole(ReplicaStatus.REMOVED, "removed from its group; it must rejoin to become a member again");
+        publishPhase(ReplicaPhase.REMOVED, "removed from its group; it must rejoin to become a member again");
     }
 
     /** Publishes that this initial member is deleted, because another initial member has another group. */
     public void publishRefusal(String reason) {
         refusal = reason;
-        publishRole(ReplicaStatus.REMOVED, reason);
+        publishPhase(ReplicaPhase.REMOVED, reason);
     }
 
     /** The reason of {@link #publishRefusal}; null if it was not called. */
@@ -449,7 +434,7 @@ public final class ReplicaHandle {
 
     public void publishDestruction() {
         destroyed = true;
-        publishRole(ReplicaStatus.REMOVED, "its group was destroyed");
+        publishPhase(ReplicaPhase.REMOVED, "its group was destroyed");
     }
 
     /** Whether the replica was removed because its group was destroyed. */
@@ -534,18 +519,29 @@ public final class ReplicaHandle {
         return firstIndex;
     }
 
-    public void publishRole(String role, String text) {
-        publishRole(role, text, false);
+    /** Publishes a phase other than {@code RUNNING}, and why the replica is in it. */
+    public void publishPhase(ReplicaPhase phase, String text) {
+        ReplicaRole role = switch (phase) {
+            case INSTALLING -> ReplicaRole.INSTALLING;
+            case FAILED -> ReplicaRole.FAILED;
+            case QUARANTINED -> ReplicaRole.QUARANTINED;
+            case REMOVED -> ReplicaRole.REMOVED;
+            default -> ReplicaRole.WAITING;
+        };
+        publishPhase(phase, role, text, false);
     }
 
     /** @param routine see {@link ReplicaStatus#isRoutine} */
-    void publishRole(String role, String text, boolean routine) {
+    void publishPhase(ReplicaPhase phase, ReplicaRole role, String text, boolean routine) {
         ReplicaStatus now = status;
-        if (!now.text().equals(text)
-                || !now.role().equals(role)
-                || (now.isRoutine() != routine && !text.equals("ok"))) {
-            removed = role.equals(ReplicaStatus.REMOVED);
-            status = now.withRole(role, text, routine);
+        if (now.phase() != phase
+                || now.role() != role
+                || now.isRoutine() != routine
+                || !now.text().equals(text)) {
+            assert now.phase().mayBecome(phase) : key() + " cannot go from " + now.phase() + " to " + phase;
+            removed = phase == ReplicaPhase.REMOVED;
+            status = new ReplicaStatus(
+                    now.membership(), now.membershipIndex(), now.leader(), phase, role, text, routine);
             notifyWatcher();
         }
     }

@@ -15,6 +15,7 @@ import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.rsm.SkippedEntries;
 import io.flotilla.snapshot.SnapshotHeader;
 import io.flotilla.snapshot.SnapshotStorageException;
+import io.flotilla.spi.LogSize;
 import io.flotilla.statemachine.DamagedStateException;
 import io.flotilla.statemachine.SnapshotAbortedException;
 import io.flotilla.statemachine.StateMachineKind;
@@ -93,7 +94,7 @@ public final class Snapshots implements RetainedLog.Owner {
     /** Null unless a snapshot has failed, or the newest is damaged. */
     private @Nullable SnapshotFaults faults;
 
-    Snapshots(Replica replica, RaftNode raft, ApplyFeed feed, ReplicaServices services) {
+    Snapshots(Replica replica, RaftNode raft, ApplyFeed feed, ReplicaServices services, @Nullable LogSize applied) {
         this.replica = replica;
         this.raft = raft;
         this.feed = feed;
@@ -104,7 +105,7 @@ public final class Snapshots implements RetainedLog.Owner {
         this.dueEntries = scaled(config.snapshotAfterEntries(), share());
         this.startIndex = feed.appliedIndex();
         this.retained = new RetainedLog(this, raft, services, services);
-        retained.onStarted(feed.appliedIndex(), handle.takeAppliedLogSize());
+        retained.onStarted(feed.appliedIndex(), applied);
         this.dueBytes = scaled(config.snapshotAfterBytes(), share());
         RetainedLogRecord stored = handle.retainedLog();
         if (config.retainLogBytes() != 0 && !handle.isWitness()) {

@@ -1,9 +1,11 @@
 package io.flotilla.replica;
 
 import io.flotilla.LeaderInfo;
+import io.flotilla.ReplicaRole;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.raft.RaftNode;
+import io.flotilla.raft.RoleKind;
 import io.flotilla.raft.Serving;
 import org.jspecify.annotations.Nullable;
 
@@ -77,15 +79,28 @@ final class StatusPublisher {
      */
     void publishRole(@Nullable String text, LagMonitor lag, long nowNs) {
         if (handle.awaitsUpgrade()) {
-            handle.publishRole("waiting", "waiting: " + handle.missingUpgrade());
+            handle.publishPhase(ReplicaPhase.AWAITING_UPGRADE, "waiting: " + handle.missingUpgrade());
         } else {
-            String active = handle.isWitness() ? "witness" : raft.role().describe();
-            handle.publishRole(
-                    replica.isInstalling() ? "installing" : active,
-                    text != null ? text : replica.describeProgress(nowNs),
-                    isAdvancing(nowNs) && text == null && !lag.cannotServe());
+            String problem = text != null ? text : replica.describeProblem(nowNs);
+            boolean advances = isAdvancing(nowNs) && text == null && !lag.cannotServe();
+            handle.publishPhase(
+                    replica.isInstalling() ? ReplicaPhase.INSTALLING : ReplicaPhase.RUNNING,
+                    replica.isInstalling() ? ReplicaRole.INSTALLING : role(),
+                    problem == null ? "ok" : problem,
+                    problem == null || advances);
         }
         handle.publishMatched(raft.matched());
+    }
+
+    private ReplicaRole role() {
+        return switch (handle.isWitness() ? RoleKind.WITNESS : raft.role()) {
+            case FOLLOWER -> ReplicaRole.FOLLOWER;
+            case PRE_CANDIDATE -> ReplicaRole.PRE_CANDIDATE;
+            case CANDIDATE -> ReplicaRole.CANDIDATE;
+            case LEADER -> ReplicaRole.LEADER;
+            case LEARNER -> ReplicaRole.LEARNER;
+            case WITNESS -> ReplicaRole.WITNESS;
+        };
     }
 
     /** Whether the protocol has no fault, and has waited for nothing for an election timeout. Call it periodically. */
@@ -102,7 +117,7 @@ final class StatusPublisher {
     /** Publishes that the replica is disabled and knows no leader. */
     void publishFailure(String reason) {
         if (!handle.isRemoved()) {
-            handle.publishRole("failed", "failed: " + reason);
+            handle.publishFailure(reason);
         }
         handle.publishLeader(new LeaderInfo(replica.key().groupId(), 0, "", raft.term()));
     }

@@ -5,7 +5,6 @@ import io.flotilla.codec.HostMessage.BootstrapQuery;
 import io.flotilla.engine.identity.PeerGroups;
 import io.flotilla.engine.worker.Control;
 import io.flotilla.engine.worker.GroupEvents;
-import io.flotilla.engine.worker.StartingReplicas;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
 import java.util.ArrayDeque;
@@ -91,14 +90,13 @@ public final class BootstrapChecks {
         }
 
         /** Whether the replica still waits. It may have been stopped, deleted or activated. */
-        @SuppressWarnings("ReferenceEquality") // a later start of the replica has its own check
         boolean isCurrent() {
-            return starting.checking.get(group.groupId()) == start;
+            return lifecycle.isChecking(start);
         }
     }
 
     private final Lifecycle lifecycle;
-    private final StartingReplicas starting;
+
     private final InitialMemberStarts memberStarts;
     private final BootstrapQueries queries;
     private final PeerGroups peerGroups;
@@ -106,13 +104,10 @@ public final class BootstrapChecks {
     private final ArrayDeque<Check> failed = new ArrayDeque<>(0);
 
     public BootstrapChecks(
-            Lifecycle lifecycle,
-            StartingReplicas starting,
-            InitialMemberStarts memberStarts,
-            BootstrapQueries queries,
-            PeerGroups peerGroups) {
+            Lifecycle lifecycle, InitialMemberStarts memberStarts, BootstrapQueries queries, PeerGroups peerGroups) {
+
         this.lifecycle = lifecycle;
-        this.starting = starting;
+
         this.memberStarts = memberStarts;
         this.queries = queries;
         this.peerGroups = peerGroups;
@@ -162,16 +157,16 @@ public final class BootstrapChecks {
             lifecycle
                     .groupLog()
                     .error(LOG, check.group.groupId(), handle.key() + " cannot be an initial member: " + reason);
-            starting.refused.put(check.group.groupId(), reason);
+            lifecycle.onRefused(check.group.groupId(), reason);
             handle.publishRefusal(reason);
             memberStarts.delete(handle);
         } else {
             String reason = check.obstacle + ". The initial members of a group cannot be edited: stop and delete the"
                     + " replicas that were started with the wrong ones, and add their hosts with addMember";
-            if (!reason.equals(starting.refused.put(check.group.groupId(), reason))) {
+            if (lifecycle.onRefused(check.group.groupId(), reason)) {
                 lifecycle.groupLog().warn(LOG, check.group.groupId(), handle.key() + " waits: " + reason);
             }
-            handle.publishRole("waiting", "waiting: " + reason);
+            handle.publishWaiting(reason);
             failed.add(check);
         }
     }

@@ -70,7 +70,7 @@ public final class BootstrapConflicts {
         boolean isKnown = members.all().containsValue(fromHost);
         Replica running = groups.find(other.groupId());
         if (running == null) {
-            ours.publishRole("waiting", "waiting: " + message);
+            ours.publishWaiting(message);
         } else if (isEmpty(running) && (other.hasCommands() || !isKnown)) {
             running.disable(message, null);
         } else {

@@ -31,15 +31,18 @@ import io.flotilla.replica.GroupClock;
 import io.flotilla.replica.ProposalBatcher;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.replica.ReplicaPhase;
 import io.flotilla.replica.ReplicaServices;
 import io.flotilla.report.GroupLog;
 import io.flotilla.rsm.ReplicaMachine;
+import io.flotilla.spi.LogSize;
 import io.flotilla.spi.RandomSource;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -51,15 +54,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts and stops the replicas of one step worker. Owned by the step worker.
- *
- * <pre>
- *   first start ──▶ bootstrapping ── bootstrap entry is durable ──▶ waiting
- *   restart ──▶ waiting ── all initial members accept our store incarnation ──▶ checking, if it was never active
- *   checking ── {@link BootstrapChecks} finds no other group with the id ──▶ in {@link ActiveReplicas}
- *   start of a quarantined replica ──▶ quarantined: visible but disabled
- *   stop ──▶ stopping ── work on other threads has finished ──▶ leaving ── writes are durable ──▶ stopped
- * </pre>
+ * Starts and stops the replicas of one step worker: it takes each from {@link ReplicaPhase#STARTING} into
+ * {@link ActiveReplicas}. A stop waits for the replica's work on other threads, and then for its writes. Owned by the
+ * step worker.
  */
 public final class Lifecycle {
     private static final Logger LOG = LoggerFactory.getLogger(Lifecycle.class);
@@ -146,13 +143,17 @@ public final class Lifecycle {
     /** The replica that waits for other initial members; null if the group has none. */
     @Nullable
     ReplicaHandle waitingReplica(long groupId) {
-        Control.Start start = starting.waiting.get(groupId);
+        Control.Start start = waitingStart(groupId);
         return start == null ? null : start.handle();
+    }
+
+    private Control.@Nullable Start waitingStart(long groupId) {
+        return waitingGroups().contains(groupId) ? starting.find(groupId) : null;
     }
 
     /** Records that this host waits for an invitation to the group. */
     public void expectInvitation(long groupId) {
-        starting.joining.add(groupId);
+        starting.setJoining(groupId, true);
         invited.remove(groupId);
     }
 
@@ -164,8 +165,7 @@ public final class Lifecycle {
     /** Called when a leader invites the store with incarnation {@code store} to run a replica. */
     public void onInvitation(Invitation invitation, long store) {
         long groupId = invitation.groupId();
-        boolean wanted =
-                starting.joining.contains(groupId) || (host.events().hasResolver() && groups.find(groupId) == null);
+        boolean wanted = starting.isJoining(groupId) || (host.events().hasResolver() && groups.find(groupId) == null);
         if (wanted
                 && host.incarnations().isOwn(store)
                 && fenced == null
@@ -185,9 +185,9 @@ public final class Lifecycle {
     // ---- start ------------------------------------------------------------------------------------------------------
 
     public void start(Control.Start start) {
-        long groupId = start.handle().config().groupId();
-        starting.joining.remove(groupId);
-        starting.refused.remove(groupId);
+        long groupId = start.groupId();
+        starting.setJoining(groupId, false);
+        starting.setRefusal(groupId, null);
         invited.remove(groupId);
         if (starting.isInstalling(groupId)) {
             replaceInstallingReplica(start);
@@ -195,7 +195,7 @@ public final class Lifecycle {
         }
         String quarantine = start.quarantine();
         if (quarantine != null) {
-            starting.quarantined.put(groupId, start);
+            starting.add(start);
             start.handle().publishQuarantine(quarantine);
             return;
         }
@@ -207,13 +207,13 @@ public final class Lifecycle {
             activateOrWait(start);
             return;
         }
-        starting.bootstrapping.put(groupId, start);
+        starting.add(start);
         if (start.bootstrap() != null) {
             writes.add(start.bootstrap());
         }
         start.records().forEach(writes::add);
         writes.whenAllDurable(() -> {
-            if (starting.bootstrapping.remove(groupId, start)) {
+            if (starting.contains(start)) {
                 activateOrWait(start);
             }
         });
@@ -221,34 +221,44 @@ public final class Lifecycle {
 
     private void activateOrWait(Control.Start start) {
         ReplicaHandle handle = start.handle();
-        long groupId = handle.config().groupId();
         PeerIncarnations pins = host.incarnations();
         List<String> missing = awaitedHosts(start);
         if (missing.isEmpty()) {
             checkOrActivate(start);
             return;
         }
-        handle.publishRole(
-                "waiting",
+        // A check that has begun continues.
+        handle.publishPhase(
+                isChecking(start) ? ReplicaPhase.CHECKING : ReplicaPhase.AWAITING_MEMBERS,
                 "waiting: these initial members have not yet "
                         + (pins.hostsPinningFormerStore().isEmpty()
                                 ? "completed a handshake with this host: "
                                 : "accepted this host's new store for the group: ")
                         + missing + "; every initial member must be up once to bootstrap the group");
-        starting.waiting.put(groupId, start);
+        starting.addWaiting(start);
     }
 
     private void checkOrActivate(Control.Start start) {
-        long groupId = start.handle().config().groupId();
         if (fenced != null || !BootstrapChecks.isNeeded(start, host.events())) {
             onChecked(start);
             return;
         }
-        starting.waiting.put(groupId, start);
-        if (starting.checking.putIfAbsent(groupId, start) == null) {
-            start.handle().publishRole("waiting", "waiting: asking the other initial members about the group");
+        starting.addWaiting(start);
+        if (!isChecking(start)) {
+            start.handle()
+                    .publishPhase(ReplicaPhase.CHECKING, "waiting: asking the other initial members about the group");
             unchecked.add(start);
         }
+    }
+
+    /** Whether the bootstrap check of that start has begun, and its replica still waits for the result. */
+    boolean isChecking(Control.Start start) {
+        return start.handle().status().phase() == ReplicaPhase.CHECKING && starting.contains(start);
+    }
+
+    /** Records why a peer's group keeps a replica from becoming active. Returns whether the reason is new. */
+    boolean onRefused(long groupId, String reason) {
+        return !reason.equals(starting.setRefusal(groupId, reason));
     }
 
     /** The next replica whose bootstrap check should begin; null if there is none. */
@@ -271,7 +281,7 @@ public final class Lifecycle {
     }
 
     private List<String> awaitedHosts(Control.Start start) {
-        Set<String> accepted = acceptedBy.getOrDefault(start.handle().config().groupId(), Set.of());
+        Set<String> accepted = acceptedBy.getOrDefault(start.groupId(), Set.of());
         return host.incarnations().hostsYetToPin(start.waitFor()).stream()
                 .filter(peer -> !accepted.contains(peer))
                 .toList();
@@ -279,18 +289,18 @@ public final class Lifecycle {
 
     /** A live view of the groups whose replica waits for other initial members. */
     NavigableSet<Long> waitingGroups() {
-        return starting.waiting.navigableKeySet();
+        return starting.waitingGroups();
     }
 
     /** The hosts for which the group's replica waits; empty if it does not wait. */
     List<String> awaitedHosts(long groupId) {
-        Control.Start start = starting.waiting.get(groupId);
+        Control.Start start = waitingStart(groupId);
         return start == null ? List.of() : awaitedHosts(start);
     }
 
     /** Called when another initial member has accepted this host's store for a waiting replica. */
     void onAccepted(long groupId, String peer) {
-        Control.Start start = starting.waiting.remove(groupId);
+        Control.Start start = waitingStart(groupId);
         if (start != null) {
             acceptedBy.computeIfAbsent(groupId, id -> new TreeSet<>()).add(peer);
             activateOrWait(start);
@@ -307,27 +317,29 @@ public final class Lifecycle {
 
     /** Starts the replicas whose initial members have all accepted this host's store by now. */
     public void onPinsChanged() {
-        List<Control.Start> all = new ArrayList<>(starting.waiting.values());
-        starting.waiting.clear();
-        all.forEach(this::activateOrWait);
+        waitingGroups().stream()
+                .map(starting::find)
+                .filter(Objects::nonNull)
+                .toList()
+                .forEach(this::activateOrWait);
     }
 
     private void activate(Control.Start start) {
         ReplicaHandle handle = start.handle();
         if (fenced != null) {
-            handle.publishRole("failed", "failed: " + fenced);
+            handle.publishFailure(fenced);
             return;
         }
         SnapshotRecord snapshot = handle.snapshot();
         if (snapshot != null && snapshot.installing() && !handle.awaitsUpgrade()) {
-            installs.resume(handle, start.start());
+            installs.resume(handle, start.start(), start.logSize());
             return;
         }
         RaftNode raft = createRaftNode(handle, start.start());
         if (raft == null) {
             return;
         }
-        Replica replica = createReplica(handle, raft);
+        Replica replica = createReplica(handle, raft, start.logSize());
         add(replica);
         transferWatch.onStarted(replica);
         groups.hooks().onStarted(replica);
@@ -345,13 +357,14 @@ public final class Lifecycle {
             return new RaftNode(raftConfig(handle), from, host.random(), observer, timers.protocolNowNs());
         } catch (ProtocolError e) {
             LOG.error("{} cannot start", handle.key(), e);
-            handle.publishRole("failed", "failed: " + e.getMessage());
+            handle.publishFailure(String.valueOf(e.getMessage()));
             return null;
         }
     }
 
-    private Replica createReplica(ReplicaHandle handle, RaftNode raft) {
-        return new Replica(handle, raft, services, batcher, host.random().nextLong() >>> READ_ID_HEADROOM_BITS);
+    private Replica createReplica(ReplicaHandle handle, RaftNode raft, @Nullable LogSize logSize) {
+        long firstReadId = host.random().nextLong() >>> READ_ID_HEADROOM_BITS;
+        return new Replica(handle, raft, services, batcher, firstReadId, logSize);
     }
 
     private void add(Replica replica) {
@@ -401,13 +414,14 @@ public final class Lifecycle {
         return installs;
     }
 
-    private void startInstallingReplica(ReplicaHandle handle, InitialState from, String text) {
+    private void startInstallingReplica(
+            ReplicaHandle handle, InitialState from, String text, @Nullable LogSize logSize) {
         RaftNode raft = createRaftNode(handle, from);
         if (raft == null) {
             return;
         }
-        Replica temporary = createReplica(handle, raft);
-        temporary.enterInstallingState(text);
+        Replica temporary = createReplica(handle, raft, null);
+        temporary.enterInstallingState(text, logSize);
         add(temporary);
     }
 
@@ -416,31 +430,27 @@ public final class Lifecycle {
      * temporary replica's log.
      */
     private void replaceInstallingReplica(Control.Start start) {
-        long groupId = start.handle().config().groupId();
+        long groupId = start.groupId();
         Replica temporary = installs.finishInstall(groupId);
-        if (temporary == null || temporary.failure() != null) {
-            String text = temporary == null
-                    ? "its Raft node cannot start"
-                    : temporary.handle().statusText();
-            start.handle()
-                    .publishRole(
-                            temporary == null
-                                    ? "failed"
-                                    : temporary.handle().status().role(),
-                            text);
-            if (temporary != null) {
-                groups.add(temporary);
-            }
+        if (temporary == null) {
+            start.handle().publishPhase(ReplicaPhase.FAILED, "its Raft node cannot start");
+            return;
+        }
+        if (temporary.failure() != null) {
+            ReplicaHandle failed = temporary.handle();
+            start.handle().publishPhase(failed.status().phase(), failed.statusText());
+            groups.add(temporary);
             return;
         }
         temporary.handle().retire();
         InitialState from =
                 temporary.raft().restart().withAppliedIndex(start.start().appliedIndex());
-        Control.Start next = new Control.Start(start.handle(), from, null, List.of(), List.of(), null);
-        starting.bootstrapping.put(groupId, next);
+        Control.Start next = new Control.Start(start.handle(), from, null, List.of(), List.of(), start.logSize(), null);
+        starting.add(next);
         start.records().forEach(writes::add);
         writes.whenAllDurable(() -> {
-            if (starting.bootstrapping.remove(groupId, next)) {
+            if (starting.contains(next)) {
+                starting.remove(groupId);
                 activate(next);
             }
         });
@@ -450,7 +460,7 @@ public final class Lifecycle {
 
     public void stop(Control.Stop stop) {
         trackStop(stop.done());
-        starting.joining.remove(stop.groupId());
+        starting.setJoining(stop.groupId(), false);
         invited.remove(stop.groupId());
         Control.Start early = removeStart(stop.groupId());
         if (early != null) {
@@ -539,8 +549,6 @@ public final class Lifecycle {
     }
 
     public void reportGauges(Gauges load) {
-        load.add(
-                "starts_and_stops",
-                starting.waiting.size() + starting.bootstrapping.size() + stopping.size() + leaving.size());
+        load.add("starts_and_stops", starting.pendingCount() + stopping.size() + leaving.size());
     }
 }

@@ -328,7 +328,7 @@ public final class RequestRouter {
         ReplicaHandle handle = localHandle(request.groupId());
         String failure = handle != null && handle.status().isQuarantined() && !isMembershipCall(request)
                 ? localFailure(request.groupId())
-                : starting.refused.get(request.groupId());
+                : starting.refusalOf(request.groupId());
         userCode.fail(request, failure == null ? cause : RoutingErrors.disabled(request.groupId(), failure, cause));
     }
 

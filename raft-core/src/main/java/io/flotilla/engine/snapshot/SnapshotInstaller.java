@@ -22,11 +22,13 @@ import io.flotilla.replica.FailedRestore;
 import io.flotilla.replica.GroupWork;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.replica.ReplicaPhase;
 import io.flotilla.replica.ReplicaServices;
 import io.flotilla.replica.WaitingLog;
 import io.flotilla.report.GroupLog;
 import io.flotilla.snapshot.SnapshotHeader;
 import io.flotilla.snapshot.SnapshotMeter;
+import io.flotilla.spi.LogSize;
 import io.flotilla.spi.WriteBatch;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,7 +59,7 @@ public final class SnapshotInstaller {
     /** Starts the temporary replica. */
     @FunctionalInterface
     public interface TemporaryReplicas {
-        void start(ReplicaHandle handle, InitialState from, String text);
+        void start(ReplicaHandle handle, InitialState from, String text, @Nullable LogSize logSize);
     }
 
     private static final class Install {
@@ -122,7 +124,7 @@ public final class SnapshotInstaller {
     }
 
     private @Nullable Install remove(long groupId) {
-        starting.installing.remove(groupId);
+        starting.setInstalling(groupId, false);
         return byGroup.remove(groupId);
     }
 
@@ -135,27 +137,27 @@ public final class SnapshotInstaller {
             install.failed = earlier.failed;
             earlier.failed.onReplaced();
         }
-        starting.installing.add(record.groupId());
+        starting.setInstalling(record.groupId(), true);
         replica.takeRepeatable().forEach(router::dispatch);
         replica.failPending(new FlotillaException.Unavailable(
                 Outcome.UNKNOWN, replica.key() + " " + statusText(install.record) + "; try again", null));
         replica.handle().machine().stopSaving();
         replica.snapshots().supersede();
-        replica.handle().publishRole("installing", statusText(install.record));
+        replica.handle().publishPhase(ReplicaPhase.INSTALLING, statusText(install.record));
         onWorkEnded();
     }
 
     /** Continues the install of an earlier run, whose file has turned out to be unusable. */
-    public void resume(ReplicaHandle handle, InitialState from) {
+    public void resume(ReplicaHandle handle, InitialState from, @Nullable LogSize logSize) {
         SnapshotRecord record = Objects.requireNonNull(handle.snapshot());
-        temporaryReplicas.start(handle, from, statusText(record));
+        temporaryReplicas.start(handle, from, statusText(record), logSize);
         Replica temporary = groups.find(record.groupId());
         if (temporary != null) {
             Install install = new Install(temporary, null, record);
             install.writing = true;
             install.next = from;
             byGroup.put(record.groupId(), install);
-            starting.installing.add(record.groupId());
+            starting.setInstalling(record.groupId(), true);
             recover(install, from);
         }
     }
@@ -194,9 +196,9 @@ public final class SnapshotInstaller {
                 new WriteBatch.RecordWrite(RecordKeys.snapshotKey(key.groupId()), RecordCodec.encode(snapshot));
         WaitingLog waiting = install.replica.waitingLog();
         if (waiting != null && !install.replica.raft().lacks(snapshot.index(), snapshot.term())) {
-            install.replica.handle().restoreWaitingLogSize(waiting.size());
+            LogSize kept = waiting.size();
             writes.add(recordWrite);
-            writes.whenDurable(() -> onReplaced(install, last.withAppliedIndex(snapshot.index())));
+            writes.whenDurable(() -> onReplaced(install, last.withAppliedIndex(snapshot.index()), kept));
             return;
         }
         HardState known = last.hardState();
@@ -218,10 +220,10 @@ public final class SnapshotInstaller {
         writes.add(recordWrite);
         TermRuns terms = new TermRuns(snapshot.index(), snapshot.term());
         InitialState next = new InitialState(hardState, terms, writeId, memberships, snapshot.index());
-        writes.whenDurable(() -> onReplaced(install, next));
+        writes.whenDurable(() -> onReplaced(install, next, null));
     }
 
-    private void onReplaced(Install install, InitialState next) {
+    private void onReplaced(Install install, InitialState next, @Nullable LogSize keptLog) {
         ReplicaHandle handle = install.replica.handle();
         SnapshotRecord before = handle.snapshot();
         handle.publishSnapshot(install.record);
@@ -235,7 +237,7 @@ public final class SnapshotInstaller {
             return;
         }
         install.next = next;
-        temporaryReplicas.start(handle, next, statusText(install.record));
+        temporaryReplicas.start(handle, next, statusText(install.record), keptLog);
         recover(install, next);
     }
 
@@ -334,13 +336,13 @@ public final class SnapshotInstaller {
     /** Called when the log store has failed, so no install will finish. */
     public void onFenced(String reason) {
         byGroup.values().forEach(install -> {
-            install.replica.handle().publishRole("failed", "failed: " + reason);
+            install.replica.handle().publishFailure(reason);
+            starting.setInstalling(install.record.groupId(), false);
             Control.Stop stop = install.stop;
             if (stop != null) {
                 services.runCallback(() -> stop.done().complete(null));
             }
         });
         byGroup.clear();
-        starting.installing.clear();
     }
 }

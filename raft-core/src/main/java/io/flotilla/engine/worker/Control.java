@@ -5,6 +5,7 @@ import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.model.LogWrite;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.spi.LogSize;
 import io.flotilla.spi.WriteBatch;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -17,6 +18,8 @@ public sealed interface Control {
      *
      * @param bootstrap the write that a first start makes durable before anything else; null on a restart
      * @param waitFor the hosts that must persist this host's store incarnation before the replica becomes active
+     * @param logSize the size of the stored log that is not replayed, which is all of it for a replica without a state
+     *     machine; null if it is unknown
      * @param quarantine if not null, the replica is visible but stays disabled, for this reason
      */
     record Start(
@@ -25,8 +28,13 @@ public sealed interface Control {
             @Nullable LogWrite bootstrap,
             List<WriteBatch.RecordWrite> records,
             List<String> waitFor,
+            @Nullable LogSize logSize,
             @Nullable String quarantine)
-            implements Control {}
+            implements Control {
+        public long groupId() {
+            return handle.config().groupId();
+        }
+    }
 
     /** Marks a group that this host waits to join, so that an invitation to the group is reported to the host. */
     record Expect(long groupId) implements Control {}

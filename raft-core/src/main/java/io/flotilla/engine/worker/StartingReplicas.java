@@ -1,59 +1,103 @@
 package io.flotilla.engine.worker;
 
-import java.util.NavigableMap;
+import io.flotilla.replica.ReplicaPhase;
+import java.util.Collections;
+import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The groups of a step worker whose replica is not in {@link ActiveReplicas} yet. The lifecycle changes these
- * collections, and the request router reads them. All are keyed by group, and owned by the step worker.
+ * The groups of a step worker whose replica is not in {@link ActiveReplicas} yet. The lifecycle changes them, and the
+ * request router reads them. Owned by the step worker.
  */
 public final class StartingReplicas {
-    /** Start commands that wait for their writes to become durable. */
-    public final NavigableMap<Long, Control.Start> bootstrapping = new TreeMap<>();
-    /** Start commands that wait for the other initial members. */
-    public final NavigableMap<Long, Control.Start> waiting = new TreeMap<>();
-    /** Those of {@link #waiting} whose store is accepted, and that wait for the answers about their group. */
-    public final NavigableMap<Long, Control.Start> checking = new TreeMap<>();
-    /** Why an initial member waits, or was deleted, because a peer has another group with its id. */
-    public final NavigableMap<Long, String> refused = new TreeMap<>();
-    /** Quarantined replicas: shown in the status, but not running. */
-    public final NavigableMap<Long, Control.Start> quarantined = new TreeMap<>();
-    /** Groups that this host waits to join. */
-    public final Set<Long> joining = new TreeSet<>();
-    /** Groups whose replica is installing a snapshot. */
-    public final Set<Long> installing = new TreeSet<>();
+    /** By group: the start of a replica that has not run yet. Its handle has its {@link ReplicaPhase}. */
+    private final Map<Long, Control.Start> starts = new TreeMap<>();
+    /** An index of the starts that wait for other initial members, because every iteration asks for them. */
+    private final NavigableSet<Long> waiting = new TreeSet<>();
 
-    /**
-     * Returns the start command of the group's waiting, bootstrapping or quarantined replica; null if there is none.
-     */
+    private final NavigableSet<Long> waitingView = Collections.unmodifiableNavigableSet(waiting);
+    /** Why an initial member waits, or was deleted, because a peer has another group with its id. */
+    private final Map<Long, String> refusals = new TreeMap<>();
+
+    private final Set<Long> joining = new TreeSet<>();
+    private final Set<Long> installing = new TreeSet<>();
+
+    /** The start of the group's starting, waiting or quarantined replica; null if there is none. */
     public Control.@Nullable Start find(long groupId) {
-        Control.Start start = waiting.get(groupId);
-        start = start != null ? start : bootstrapping.get(groupId);
-        return start != null ? start : quarantined.get(groupId);
+        return starts.get(groupId);
     }
 
-    /** Removes and returns what {@link #find} returns. */
+    /** Whether that start is still pending. Its replica may have been stopped, deleted or activated. */
+    public boolean contains(Control.Start start) {
+        Control.Start found = find(start.groupId());
+        return found != null && found.handle() == start.handle();
+    }
+
+    public void add(Control.Start start) {
+        starts.put(start.groupId(), start);
+    }
+
+    /** Adds a start that is {@code AWAITING_MEMBERS} or {@code CHECKING}. */
+    public void addWaiting(Control.Start start) {
+        add(start);
+        waiting.add(start.groupId());
+    }
+
+    /** Removes and returns what {@link #find} returns. The refusal of a deleted replica stays. */
     public Control.@Nullable Start remove(long groupId) {
-        Control.Start start = find(groupId);
         waiting.remove(groupId);
-        Control.Start checked = checking.remove(groupId);
-        if (checked != null && !checked.handle().isRemoved()) {
-            refused.remove(groupId);
+        Control.Start start = starts.remove(groupId);
+        if (start != null && start.handle().status().phase() == ReplicaPhase.CHECKING) {
+            refusals.remove(groupId);
         }
-        bootstrapping.remove(groupId);
-        quarantined.remove(groupId);
         return start;
     }
 
+    /** A live view of the groups whose replica waits for other initial members. */
+    public NavigableSet<Long> waitingGroups() {
+        return waitingView;
+    }
+
+    /** The number of starts that are not quarantined. */
+    public long pendingCount() {
+        return starts.values().stream()
+                .filter(start -> start.quarantine() == null)
+                .count();
+    }
+
+    public @Nullable String refusalOf(long groupId) {
+        return refusals.get(groupId);
+    }
+
+    /** Sets or clears the refusal of a group, and returns the previous one. */
+    public @Nullable String setRefusal(long groupId, @Nullable String reason) {
+        return reason == null ? refusals.remove(groupId) : refusals.put(groupId, reason);
+    }
+
+    /** Whether this host waits for an invitation to the group. */
+    public boolean isJoining(long groupId) {
+        return joining.contains(groupId);
+    }
+
+    public void setJoining(long groupId, boolean value) {
+        var unused = value ? joining.add(groupId) : joining.remove(groupId);
+    }
+
+    /** Whether the group's replica is installing a snapshot. */
     public boolean isInstalling(long groupId) {
         return installing.contains(groupId);
     }
 
+    public void setInstalling(long groupId, boolean value) {
+        var unused = value ? installing.add(groupId) : installing.remove(groupId);
+    }
+
     /** Whether a replica of the group is expected, although no start command has arrived yet. */
     public boolean isExpected(long groupId) {
-        return joining.contains(groupId) || isInstalling(groupId);
+        return isJoining(groupId) || isInstalling(groupId);
     }
 }

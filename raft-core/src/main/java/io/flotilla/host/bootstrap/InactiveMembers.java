@@ -2,6 +2,7 @@ package io.flotilla.host.bootstrap;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.ReplicaRole;
 import io.flotilla.engine.Engine;
 import io.flotilla.host.calls.Deadline;
 import io.flotilla.host.calls.GroupCalls;
@@ -330,7 +331,7 @@ public final class InactiveMembers {
         ReplicaHandle handle = replicas.member(groupId);
         return handle != null
                 && handle.key().equals(key)
-                && handle.status().role().equals("waiting")
+                && handle.status().role() == ReplicaRole.WAITING
                 && !handle.awaitsUpgrade()
                 && wasWiped();
     }

@@ -128,14 +128,14 @@ final class HostReport {
         for (ReplicaHandle handle : replicas) {
             ReplicaStatus status = handle.status();
             // A joining replica that has received only old entries is not in its own membership yet.
-            boolean learner = status.role().equals("learner")
-                    || (status.role().equals("follower")
+            boolean learner = status.role() == ReplicaRole.LEARNER
+                    || (status.role() == ReplicaRole.FOLLOWER
                             && !status.membership().contains(handle.config().replicaId()));
             String snapshotFailure = handle.snapshotFailure();
             if (status.hasFailed() || handle.isStuck() || handle.awaitsUpgrade() || (learner && !status.isReady())) {
                 problems.put(handle.config().groupId(), handle.statusText());
             } else if (handle.serving() != ServingState.SERVING
-                    && status.role().equals("follower")
+                    && status.role() == ReplicaRole.FOLLOWER
                     && status.membership().voters().containsKey(handle.config().replicaId())
                     && status.isReady()
                     && !status.membership().isChanging()) {
@@ -146,7 +146,7 @@ final class HostReport {
             } else if (snapshotFailure != null && learner) {
                 problems.put(handle.config().groupId(), snapshotFailure);
             } else if (snapshotFailure != null
-                    && status.role().equals("leader")
+                    && status.role() == ReplicaRole.LEADER
                     && status.membership().isChanging()) {
                 leaderProblems.put(handle.config().groupId(), snapshotFailure);
             }

@@ -47,6 +47,15 @@ import org.slf4j.LoggerFactory;
 public final class ReplicaCatalog {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaCatalog.class);
 
+    /** What the application last asked of a recorded replica. */
+    public enum Intent {
+        RUN,
+        /** It gave {@code startAll} no factory for the replica. */
+        SKIP,
+        /** It stopped the replica, which also cancels a queued start. */
+        STOP
+    }
+
     /** What is needed to start one replica. Changed only by the thread that is starting or stopping the replica. */
     public static final class Entry {
         public final GroupRecord group;
@@ -67,10 +76,8 @@ public final class ReplicaCatalog {
         String damage;
         /** Why the state failed to open, as the log store has it; null if it has opened since. */
         volatile @Nullable String unopened;
-        /** Whether the application has stopped the replica, or declined to start it. */
-        volatile boolean leftStopped;
-        /** Whether the application has stopped the replica since it last asked for a start, which may be queued. */
-        volatile boolean startCancelled;
+
+        volatile Intent intent = Intent.RUN;
         /** Whether {@code resume} was called, and no {@code startReplica} since. */
         volatile boolean resumed;
         /** The factory of the last start, if that failed; otherwise null. */
@@ -99,6 +106,16 @@ public final class ReplicaCatalog {
         Entry(GroupRecord group) {
             this.group = group;
             this.settings = GroupConfig.restart(group.groupId(), group.replicaId());
+        }
+
+        synchronized void setIntent(Intent next) {
+            intent = next;
+        }
+
+        synchronized void setIntentUnlessStopped(Intent next) {
+            if (intent != Intent.STOP) {
+                intent = next;
+            }
         }
 
         /** The latest term of a replica that is not running; 0 if it is unknown. */

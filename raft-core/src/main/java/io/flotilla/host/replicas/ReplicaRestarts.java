@@ -4,6 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.engine.Engine;
+import io.flotilla.host.replicas.ReplicaCatalog.Intent;
 import io.flotilla.rsm.WitnessMachine;
 import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.statemachine.StateMachineFactory;
@@ -60,8 +61,8 @@ public final class ReplicaRestarts {
         boolean startable = restart.startable();
         String quarantine = restart.quarantine();
         StateMachineFactory factory = startable || quarantine != null ? factories.apply(groupId) : null;
-        if (factory == null || entry.startCancelled) {
-            entry.leftStopped = startable;
+        if (factory == null || entry.intent == Intent.STOP) {
+            entry.setIntentUnlessStopped(startable ? Intent.SKIP : Intent.RUN);
             return;
         }
         if (startable) {
@@ -96,7 +97,7 @@ public final class ReplicaRestarts {
         }
         try {
             lifecycle.awaitPredecessor(groupId);
-            if (!reopening.entry().startCancelled) {
+            if (reopening.entry().intent != Intent.STOP) {
                 lifecycle.start(reopening.settings(), reopening.factory(), null, null, meter);
             }
         } catch (FlotillaException e) {

@@ -1,6 +1,7 @@
 package io.flotilla.host.replicas;
 
 import io.flotilla.config.GroupConfig;
+import io.flotilla.replica.ReplicaPhase;
 import io.flotilla.request.CallerFuture;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.util.Objects;
@@ -10,22 +11,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * One run of a group's replica on this host, from its start or join until its last state machine is released. Changed
  * only under the lock of {@link ReplicaSlots}.
- *
- * <pre>
- *   join ──▶ AWAITING_INVITATION ◀──▶ OPENING ◀──▶ RUNNING      any state ── stop or removal ──▶ STOPPING
- *   start ──────────────────────────────▲
- * </pre>
  */
 final class ReplicaSlot {
     private static final CompletableFuture<@Nullable Void> DONE = CompletableFuture.completedFuture(null);
-
-    enum State {
-        AWAITING_INVITATION,
-        /** A state machine is being opened: for a start, for an invitation, or to install a snapshot. */
-        OPENING,
-        RUNNING,
-        STOPPING
-    }
 
     final StateMachineFactory factory;
     /** Whether the resolver created this slot for an invitation. */
@@ -38,7 +26,9 @@ final class ReplicaSlot {
     @Nullable
     String refusal;
 
-    private volatile State state;
+    /** Stays {@code STARTING} while the step worker has the replica, whose handle then has the phase. */
+    private volatile ReplicaPhase phase;
+
     private @Nullable GroupConfig joinSettings;
     private CompletableFuture<@Nullable Void> opened = DONE;
     private volatile @Nullable CompletableFuture<@Nullable Void> stopped;
@@ -47,17 +37,21 @@ final class ReplicaSlot {
     ReplicaSlot(StateMachineFactory factory, @Nullable GroupConfig joinSettings) {
         this.factory = factory;
         this.joinSettings = joinSettings;
-        this.state = joinSettings != null ? State.AWAITING_INVITATION : State.OPENING;
+        this.phase = joinSettings != null ? ReplicaPhase.AWAITING_INVITATION : ReplicaPhase.OPENING;
     }
 
     /** May be called on any thread. */
-    State state() {
-        return state;
+    ReplicaPhase phase() {
+        return phase;
+    }
+
+    boolean isStopping() {
+        return phase == ReplicaPhase.STOPPING;
     }
 
     /** Whether a join has been requested, and has neither succeeded nor been cancelled. */
     boolean isJoining() {
-        return joinSettings != null && state != State.STOPPING;
+        return joinSettings != null && !isStopping();
     }
 
     GroupConfig joinSettings() {
@@ -77,28 +71,35 @@ final class ReplicaSlot {
 
     /** Returns {@link #opened}, which the caller completes after {@link #endOpening}. */
     CompletableFuture<@Nullable Void> beginOpening() {
-        state = State.OPENING;
+        if (phase == ReplicaPhase.AWAITING_INVITATION) {
+            enter(ReplicaPhase.OPENING);
+        }
         opened = new CompletableFuture<>();
         return opened;
     }
 
     void onActivated() {
-        state = State.RUNNING;
+        enter(ReplicaPhase.STARTING);
         joinSettings = null;
         opened = DONE;
     }
 
-    /** Returns to the previous state if {@code opening} ended without activating a replica. */
+    /** A join waits for the next invitation if {@code opening} ended without activating a replica. */
     void endOpening(CompletableFuture<@Nullable Void> opening) {
-        if (state == State.OPENING && opened == opening) {
-            state = joinSettings != null ? State.AWAITING_INVITATION : State.RUNNING;
+        if (isJoining() && opened == opening) {
+            enter(ReplicaPhase.AWAITING_INVITATION);
         }
     }
 
     CompletableFuture<@Nullable Void> beginStopping() {
         CompletableFuture<@Nullable Void> future = new CallerFuture<>();
         stopped = future;
-        state = State.STOPPING;
+        enter(ReplicaPhase.STOPPING);
         return future;
+    }
+
+    private void enter(ReplicaPhase next) {
+        assert phase.mayBecome(next) : "a replica cannot go from " + phase + " to " + next;
+        phase = next;
     }
 }

@@ -7,11 +7,12 @@ import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.worker.Control;
-import io.flotilla.host.replicas.ReplicaSlot.State;
+import io.flotilla.host.replicas.ReplicaCatalog.Intent;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.Completions;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.replica.ReplicaPhase;
 import io.flotilla.request.Futures;
 import io.flotilla.rsm.WitnessMachine;
 import io.flotilla.statemachine.StateMachineFactory;
@@ -59,7 +60,7 @@ public final class ReplicaSlots {
     private final StateCleanup cleanup;
     private final StartFailures failures;
     private final Completions completions;
-    /** Guards {@link #slots} and their states. */
+    /** Guards {@link #slots} and their phases. */
     private final Object lock = new Object();
 
     private final Long2ObjectHashMap<ReplicaSlot> slots = new Long2ObjectHashMap<>();
@@ -85,16 +86,24 @@ public final class ReplicaSlots {
         catalog.pendingCleanups().forEach(this::resumeCleanup);
     }
 
+    /** Occupies the group's slot, or frees it if {@code slot} is null. Called under the lock. */
+    private void setSlot(long groupId, @Nullable ReplicaSlot slot) {
+        ReplicaPhase before = phaseOf(groupId);
+        var unused = slot == null ? slots.remove(groupId) : slots.put(groupId, slot);
+        assert before.mayBecome(phaseOf(groupId))
+                : "group " + groupId + " went from " + before + " to " + phaseOf(groupId);
+    }
+
     /** Repeats the cleanup of an earlier process. The group's slot stays occupied until that is done. */
     private void resumeCleanup(ReplicaKey key) {
         ReplicaSlot slot = new ReplicaSlot(WitnessMachine.FACTORY, null);
         CompletableFuture<@Nullable Void> stopped = slot.beginStopping();
         synchronized (lock) {
-            slots.put(key.groupId(), slot);
+            setSlot(key.groupId(), slot);
         }
         var unused = cleanup.start(key).thenRun(() -> {
             synchronized (lock) {
-                slots.remove(key.groupId());
+                setSlot(key.groupId(), null);
             }
             stopped.complete(null);
         });
@@ -121,7 +130,7 @@ public final class ReplicaSlots {
     }
 
     private boolean isBeingCleanedUp(long groupId, ReplicaSlot slot) {
-        return slot.state() == State.STOPPING
+        return slot.isStopping()
                 && slot.opened().isDone()
                 && catalog.get(groupId) == null
                 && catalog.uidOf(groupId) != 0;
@@ -140,16 +149,13 @@ public final class ReplicaSlots {
             StartRule.Decision decision = checks.decide(origin, groupId, group.replicaId(), 0);
             boolean joins = decision == StartRule.Decision.AWAIT_INVITATION;
             ReplicaSlot before = slots.get(groupId);
-            if (before != null
-                    && before.resolved
-                    && before.state() != State.STOPPING
-                    && repeatsInvitation.getAsBoolean()) {
+            if (before != null && before.resolved && !before.isStopping() && repeatsInvitation.getAsBoolean()) {
                 return null; // the resolver has already started this replica for an invitation
             }
             if (before != null && (!before.isJoining() || !joins)) {
                 throw occupiedError(groupId, before);
             }
-            if (before != null && before.state() == State.OPENING) {
+            if (before != null && before.phase() == ReplicaPhase.OPENING) {
                 return null; // a repeated join whose invitation has already arrived
             }
             if (joins) {
@@ -157,9 +163,9 @@ public final class ReplicaSlots {
                 return null;
             }
             checks.throwIfRefused(decision, groupId);
-            setLeftStopped(groupId, false);
+            setIntent(groupId, Intent.RUN);
             ReplicaSlot slot = new ReplicaSlot(factory, null);
-            slots.put(groupId, slot);
+            setSlot(groupId, slot);
             return new Opening(slot, slot.beginOpening());
         }
     }
@@ -167,7 +173,7 @@ public final class ReplicaSlots {
     private FlotillaException occupiedError(long groupId, ReplicaSlot slot) {
         ReplicaHandle handle = replicas.get(groupId);
         String state;
-        if (slot.state() == State.STOPPING) {
+        if (slot.isStopping()) {
             state = "is stopping; wait for the future of stopReplica";
         } else if (handle == null) {
             state = "is already starting or joining; stop it first";
@@ -180,20 +186,19 @@ public final class ReplicaSlots {
         return new FlotillaException.InvalidRequest("the replica of group " + groupId + " on this host " + state);
     }
 
-    /** Records whether the application means to leave the group's recorded replica stopped. */
-    public void setLeftStopped(long groupId, boolean value) {
+    /** Records what the application wants of the group's recorded replica. */
+    public void setIntent(long groupId, Intent intent) {
         ReplicaCatalog.Entry entry = catalog.get(groupId);
         if (entry != null) {
-            entry.leftStopped = value;
-            entry.startCancelled = value;
+            entry.setIntent(intent);
         }
     }
 
     /** Frees the slot of a failed start, unless a stop is doing that. */
     void abortStart(long groupId, ReplicaSlot slot) {
         synchronized (lock) {
-            if (slot.state() != State.STOPPING) {
-                slots.remove(groupId);
+            if (!slot.isStopping()) {
+                setSlot(groupId, null);
             }
         }
     }
@@ -201,7 +206,7 @@ public final class ReplicaSlots {
     /** Notes why a recorded replica did not start, unless another start or a stop is in progress. */
     public void onStartFailed(long groupId, Throwable cause) {
         synchronized (lock) {
-            if (!slots.containsKey(groupId) && catalog.get(groupId) != null) {
+            if (phaseOf(groupId) == ReplicaPhase.STOPPED) {
                 failures.onOpenFailed(groupId, String.valueOf(cause.getMessage()));
             }
         }
@@ -253,7 +258,7 @@ public final class ReplicaSlots {
     private void awaitInvitation(GroupConfig group, StateMachineFactory factory, @Nullable String refusal) {
         ReplicaSlot slot = new ReplicaSlot(factory, group);
         slot.refusal = refusal;
-        slots.put(group.groupId(), slot);
+        setSlot(group.groupId(), slot);
         replicas.remove(group.groupId());
         engine.expectInvitation(group.groupId());
     }
@@ -264,7 +269,7 @@ public final class ReplicaSlots {
         slot.resolved = true;
         synchronized (lock) {
             if (isVacant(settings.groupId())) {
-                slots.put(settings.groupId(), slot);
+                setSlot(settings.groupId(), slot);
                 replicas.remove(settings.groupId());
             }
         }
@@ -275,7 +280,7 @@ public final class ReplicaSlots {
     Join beginJoin(long groupId, boolean allowed) {
         synchronized (lock) {
             ReplicaSlot slot = slots.get(groupId);
-            if (!allowed || slot == null || slot.state() != State.AWAITING_INVITATION || isCancelled(slot)) {
+            if (!allowed || slot == null || slot.phase() != ReplicaPhase.AWAITING_INVITATION || isCancelled(slot)) {
                 engine.workers().of(groupId).submit(new Control.Declined(groupId));
                 return null;
             }
@@ -290,7 +295,7 @@ public final class ReplicaSlots {
                 return false;
             }
             if (slot.resolved) {
-                slots.remove(groupId);
+                setSlot(groupId, null);
             }
             boolean isNew = failures.onJoinFailed(groupId, reason);
             engine.workers().of(groupId).submit(new Control.Declined(groupId));
@@ -403,9 +408,9 @@ public final class ReplicaSlots {
         long groupId = reopening.settings.groupId();
         synchronized (lock) {
             ReplicaSlot slot = slots.get(groupId);
-            if ((slot == null || slot.state() == State.STOPPING)
+            if ((slot == null || slot.isStopping())
                     && catalog.get(groupId) == reopening.entry
-                    && !reopening.entry.startCancelled) {
+                    && reopening.entry.intent != Intent.STOP) {
                 reopening.entry.failedFactory = reopening.factory;
                 failures.onOpenFailed(groupId, String.valueOf(cause.getMessage()));
             }
@@ -435,7 +440,7 @@ public final class ReplicaSlots {
                 // initial member and must join instead.
                 slot.rejoins = !cleanup.hasResolver()
                         && !handle.isDestroyed()
-                        && slot.state() != State.STOPPING
+                        && !slot.isStopping()
                         && handle.snapshot() == null // the handle of a finished restore has no indexes yet
                         && handle.info().lastIndex() == 0;
                 var unused = release(key.groupId(), slot, handle);
@@ -450,11 +455,11 @@ public final class ReplicaSlots {
             requireOpen();
             ReplicaSlot slot = slots.get(groupId);
             ReplicaCatalog.Entry entry = catalog.get(groupId);
-            boolean awaitsStart = (slot == null || slot.resumed) && entry != null && !entry.leftStopped;
-            setLeftStopped(groupId, true);
+            boolean awaitsStart = (slot == null || slot.resumed) && entry != null && entry.intent == Intent.RUN;
+            setIntent(groupId, Intent.STOP);
             ReplicaHandle handle = replicas.remove(groupId);
             failures.clear(groupId);
-            if (handle == null && !awaitsStart && (slot == null || slot.state() == State.STOPPING)) {
+            if (handle == null && !awaitsStart && (slot == null || slot.isStopping())) {
                 return CompletableFuture.failedFuture(new FlotillaException.UnknownGroup(groupId));
             }
             return (slot == null ? DONE : release(groupId, slot, handle)).copy();
@@ -492,7 +497,7 @@ public final class ReplicaSlots {
                         : DONE)
                 .thenCompose(nothing -> {
                     synchronized (lock) {
-                        slots.remove(groupId);
+                        setSlot(groupId, null);
                         if (engine.destroyedGroups().contains(groupId)) {
                             replicas.remove(groupId);
                         } else if (slot.rejoins && handle != null && replicas.get(groupId) == handle) {
@@ -574,7 +579,7 @@ public final class ReplicaSlots {
             ReplicaSlot slot = new ReplicaSlot(WitnessMachine.FACTORY, null);
             deleted = slot.beginStopping();
             failures.clear(groupId);
-            slots.put(groupId, slot);
+            setSlot(groupId, slot);
         }
         CompletableFuture<@Nullable Void> durable = new CompletableFuture<>();
         engine.workers().of(groupId).submit(new Control.Delete(tombstone, entry.snapshot, durable));
@@ -584,7 +589,7 @@ public final class ReplicaSlots {
                         .thenRun(() -> {
                             synchronized (lock) {
                                 engine.incarnations().initialStores().forget(groupId);
-                                slots.remove(groupId);
+                                setSlot(groupId, null);
                             }
                         }),
                 deleted);
@@ -592,8 +597,20 @@ public final class ReplicaSlots {
 
     // ---- queries ----------------------------------------------------------------------------------------------------
 
+    /** The phase of the group's replica on this host. */
+    ReplicaPhase phaseOf(long groupId) {
+        synchronized (lock) {
+            ReplicaSlot slot = slots.get(groupId);
+            if (slot == null) {
+                return catalog.get(groupId) == null ? ReplicaPhase.ABSENT : ReplicaPhase.STOPPED;
+            }
+            ReplicaHandle handle = slot.phase() == ReplicaPhase.STARTING ? replicas.get(groupId) : null;
+            return handle == null ? slot.phase() : handle.status().phase();
+        }
+    }
+
     boolean isCancelled(ReplicaSlot slot) {
-        return closed || slot.state() == State.STOPPING;
+        return closed || slot.isStopping();
     }
 
     /** The factory of the group's running replica, or of its last start if that failed; null if there is neither. */
@@ -601,7 +618,7 @@ public final class ReplicaSlots {
         synchronized (lock) {
             ReplicaSlot slot = slots.get(groupId);
             ReplicaCatalog.Entry entry = catalog.get(groupId);
-            if (slot != null && slot.state() != State.STOPPING) {
+            if (slot != null && !slot.isStopping()) {
                 return slot.factory;
             }
             return entry == null ? null : entry.failedFactory;
@@ -618,9 +635,7 @@ public final class ReplicaSlots {
     }
 
     public boolean isVacant(long groupId) {
-        synchronized (lock) {
-            return !slots.containsKey(groupId) && catalog.get(groupId) == null;
-        }
+        return phaseOf(groupId) == ReplicaPhase.ABSENT;
     }
 
     /** Whether the group has a replica here that was not removed, or this host waits to join it. */
@@ -653,7 +668,7 @@ public final class ReplicaSlots {
         return catalog.groupIds(groupId -> replicas.get(groupId) == null).stream()
                 .sorted()
                 .flatMap(groupId -> Stream.ofNullable(catalog.get(groupId)))
-                .filter(entry -> !entry.leftStopped && !failures.hasFailedToOpen(entry.group.groupId()))
+                .filter(entry -> entry.intent == Intent.RUN && !failures.hasFailedToOpen(entry.group.groupId()))
                 .toList();
     }
 

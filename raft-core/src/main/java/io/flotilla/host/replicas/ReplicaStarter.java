@@ -42,6 +42,7 @@ import io.flotilla.rsm.StateDamage;
 import io.flotilla.rsm.TimerState;
 import io.flotilla.rsm.WitnessMachine;
 import io.flotilla.snapshot.SnapshotMeter;
+import io.flotilla.spi.LogSize;
 import io.flotilla.spi.WriteBatch.RecordWrite;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
@@ -295,7 +296,7 @@ public final class ReplicaStarter {
             ReplicaHandle handle = createHandle(
                     entry.settings, entry.group, new ReplicaMachine(new NoMachine(factory.kind(), quarantine), 0));
             handle.restoreTerm(state.hardState().term());
-            return new Prepared(entry, new Control.Start(handle, state, null, List.of(), List.of(), quarantine));
+            return new Prepared(entry, new Control.Start(handle, state, null, List.of(), List.of(), null, quarantine));
         }
         // The stored commit index is only a hint, so the newest version in the log may be in force.
         int required = state.memberships()
@@ -364,15 +365,21 @@ public final class ReplicaStarter {
         ReplicaHandle handle = createHandle(group, entry.group, new ReplicaMachine(none, covered));
         handle.restoreTerm(state.hardState().term());
         TermRuns log = state.terms();
-        handle.restoreWaitingLogSize(RetainedLog.sizeOrEstimate(
-                catalog.store().sizeOf(entry.key(), log.lastIndex()), log.lastIndex() - log.firstIndex() + 1));
+        LogSize size = RetainedLog.sizeOrEstimate(
+                catalog.store().sizeOf(entry.key(), log.lastIndex()), log.lastIndex() - log.firstIndex() + 1);
         if (snapshot != null) {
             handle.publishSnapshot(snapshot);
         }
         return new Prepared(
                 entry,
                 new Control.Start(
-                        handle, state.withAppliedIndex(covered), null, settingsWrites(entry, handle), waitFor, null));
+                        handle,
+                        state.withAppliedIndex(covered),
+                        null,
+                        settingsWrites(entry, handle),
+                        waitFor,
+                        size,
+                        null));
     }
 
     private static List<RecordWrite> settingsWrites(ReplicaCatalog.Entry entry, ReplicaHandle handle) {
@@ -567,8 +574,7 @@ public final class ReplicaStarter {
         unread.clear(entry, handle.machine());
         unread.watch(entry, handle.machine());
         handle.restoreRetainedLog(entry.retainedLog);
-        handle.restoreAppliedLogSize(
-                catalog.store().sizeOf(entry.key(), handle.machine().appliedIndex()));
+        LogSize applied = catalog.store().sizeOf(entry.key(), handle.machine().appliedIndex());
         TimerState timers = handle.machine().timers();
         if (timers != null) {
             timers.setClockRecord(entry.clock);
@@ -604,7 +610,8 @@ public final class ReplicaStarter {
             }
         }
         return new Prepared(
-                entry, new Control.Start(handle, state, firstWrite, records, awaitedHosts(entry, state), null));
+                entry,
+                new Control.Start(handle, state, firstWrite, records, awaitedHosts(entry, state), applied, null));
     }
 
     private List<String> awaitedHosts(ReplicaCatalog.Entry entry, InitialState state) {

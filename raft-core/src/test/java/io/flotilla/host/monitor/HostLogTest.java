@@ -8,8 +8,10 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.flotilla.LeaderInfo;
 import io.flotilla.NodeHost;
+import io.flotilla.ReplicaRole;
 import io.flotilla.model.Membership;
 import io.flotilla.placement.Placement;
+import io.flotilla.replica.ReplicaPhase;
 import io.flotilla.replica.ReplicaStatus;
 import java.util.Map;
 import java.util.TreeMap;
@@ -124,7 +126,10 @@ class HostLogTest {
             long leader = group == 1 ? 0 : others;
             LeaderInfo led = new LeaderInfo(group, leader, leader == 0 ? "" : "h" + leader, 1);
             Membership members = Membership.ofVoters(new TreeMap<>(Map.of(1L, "h1", 2L, "h2")));
-            groups.put(group, new ReplicaStatus(members, 0, led, "follower", "without a leader", false));
+            groups.put(
+                    group,
+                    new ReplicaStatus(
+                            members, 0, led, ReplicaPhase.RUNNING, ReplicaRole.FOLLOWER, "without a leader", false));
         }
         return groups;
     }
