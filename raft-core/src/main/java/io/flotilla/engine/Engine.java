@@ -1,8 +1,6 @@
 package io.flotilla.engine;
 
 import io.flotilla.ClusterGuard;
-import io.flotilla.FlotillaException;
-import io.flotilla.Outcome;
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.config.EngineConfig;
@@ -19,12 +17,10 @@ import io.flotilla.engine.log.LogBudget;
 import io.flotilla.engine.log.LogReader;
 import io.flotilla.engine.log.LogWriter;
 import io.flotilla.engine.log.StoreStall;
-import io.flotilla.engine.runtime.BackgroundThreads;
+import io.flotilla.engine.runtime.HostThreads;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.runtime.MemoryShares;
-import io.flotilla.engine.runtime.SnapshotThreads;
 import io.flotilla.engine.runtime.StartWatch;
-import io.flotilla.engine.runtime.TaskPool;
 import io.flotilla.engine.runtime.ThreadRunner;
 import io.flotilla.engine.snapshot.SnapshotResources;
 import io.flotilla.engine.worker.ActiveReplicas;
@@ -37,30 +33,23 @@ import io.flotilla.report.GroupLog;
 import io.flotilla.request.LeaderCalls;
 import io.flotilla.request.Measurements;
 import io.flotilla.request.MessageLimits;
-import io.flotilla.request.OutOfMemoryExit;
 import io.flotilla.request.RequestMemory;
 import io.flotilla.snapshot.HostSnapshots;
-import io.flotilla.snapshot.MeteredWork;
 import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
-import io.flotilla.spi.EngineAgent;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.RandomSource;
 import io.flotilla.spi.Transport;
 import io.flotilla.spi.TransportException;
 import io.flotilla.spi.WriteBatch;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
@@ -73,47 +62,18 @@ import org.slf4j.LoggerFactory;
 public final class Engine {
     private static final Logger LOG = LoggerFactory.getLogger(Engine.class);
 
-    /**
-     * By role: why an agent from {@link #startAgent} has died. The holders exist in advance, because the heap may be
-     * full then.
-     */
-    private final Map<String, AtomicReference<@Nullable Throwable>> agentFailures = new ConcurrentSkipListMap<>();
-
-    private static final long SLOW_STORE_MS = 1_000;
-
     private final EngineContext context;
     private final LogDb store;
-    private final Transport transport;
-    private final PeerLinks links;
     private final HostIdentity identity;
-    private final PeerIncarnations incarnations;
+    private final HostNetwork network;
+    private final EngineHealth health;
     private final RollbackDetector rollbackDetector;
-    private final LogWriter logWriter;
-    private final LogReader logReader;
-    private final RequestMemory memory;
-    private final TaskPool applyPool;
-    private final TaskPool readPool;
-    private final TaskPool callbackPool;
-    private final SnapshotThreads snapshotThreads;
-    private final HostSnapshots snapshots;
-    private final SnapshotResources transfers;
-    private final AgentRunner threads;
-    /** Whether user code runs on its own threads, not on the step workers. */
-    private final boolean hasApplyThreads;
-
     private final StepWorkers workers;
     private final List<AgentRunner.Running> stepRuns = new ArrayList<>();
     private final List<AgentRunner.Running> storeRuns = new ArrayList<>();
     private final PeerRecords peerRecords;
     private final InboundDispatcher dispatcher;
-
-    private final Clock clock;
-
-    private final AddressBook addresses;
-    private final DestroyedGroups destroyed;
-    private final Measurements metrics;
     private final boolean joinsUntilBootstrap;
-
     private final JoinRecord joinRecord;
     private final ThreadWatch watch;
     private final @Nullable ClusterGuard clusterGuard;
@@ -134,11 +94,9 @@ public final class Engine {
             GroupEvents events)
             throws LogDbException, TransportException {
         this.store = store;
-        this.transport = transport;
-        this.clock = clock;
+
         this.clusterGuard = config.clusterGuard();
-        this.metrics = new Measurements(config.metrics(), clock);
-        this.destroyed = new DestroyedGroups(store.records());
+
         this.hasHadReplica = store.records().keySet().stream()
                 .anyMatch(key -> RecordKeys.isGroupKey(key) || RecordKeys.isRemovedKey(key));
         this.joinsUntilBootstrap = config.resolver() != null && config.joining() == null;
@@ -146,7 +104,8 @@ public final class Engine {
         boolean hasJoined = HostIdentity.hasJoined(store.records());
         this.identity = establishIdentity(config, store, random);
         identity.recordAddress(store, config.listenAddress());
-        this.incarnations = HostIdentity.readIncarnations(store.records(), identity, config.applicationVersion());
+        PeerIncarnations incarnations =
+                HostIdentity.readIncarnations(store.records(), identity, config.applicationVersion());
         this.joinRecord = new JoinRecord(identity, workers, hasJoined, Objects.equals(config.joining(), true));
         long processIncarnation = random.nextLong();
         this.rollbackDetector = new RollbackDetector(
@@ -158,33 +117,21 @@ public final class Engine {
                 store.records(),
                 processIncarnation,
                 clock.nanoTime());
-        LogDb log = InternalLimits.Source.of(config.agentRunner()).wrap(store);
-        this.logWriter = new LogWriter(log, clock, workers::postToAll, rollbackDetector, metrics);
-        this.logReader = new LogReader(log, clock);
-        EngineConfig engine = config.engine();
-        this.memory = new RequestMemory(engine.maxBytesInMemory(), clock);
-        long stuckNs = TimeUnit.MILLISECONDS.toNanos(engine.stuckAfterMs());
-        this.applyPool = new TaskPool("apply", engine.applyWorkers(), stuckNs, clock);
-        this.readPool = new TaskPool("read", engine.readWorkers(), stuckNs, clock);
-        this.callbackPool = new TaskPool("callback", engine.applyWorkers(), stuckNs, clock);
-        this.snapshots = HostSnapshots.of(config);
-        this.snapshotThreads = new SnapshotThreads(engine.applyWorkers(), clock);
-        this.transfers = createTransfers(config);
-        this.addresses = new AddressBook(
+        PeerLinks links =
+                new PeerLinks(transport, clock, MemoryShares.inboundFrames(config.engine()), processIncarnation);
+        AddressBook addresses = new AddressBook(
                 config.hostId(), config.advertisedAddress(), transport, config.addresses(), store.records());
-        this.links = new PeerLinks(transport, clock, MemoryShares.inboundFrames(engine), processIncarnation);
+        this.network = new HostNetwork(identity, incarnations, addresses, links, clock);
         this.context = createContext(config, random, events);
         workers.create(context);
         this.watch = new ThreadWatch(context, workers.all(), stepRuns);
+        this.health = new EngineHealth(context, workers, watch, rollbackDetector, clusterGuard);
         this.peerRecords = new PeerRecords(incarnations, addresses, rollbackDetector, workers, links);
         this.dispatcher = new InboundDispatcher(this, peerRecords, processIncarnation);
         rollbackDetector.persistOpening(store);
         attachGuard();
         transport.start(dispatcher);
-        AgentRunner configured = config.agentRunner();
-        this.threads = configured != null ? configured : new ThreadRunner(clock, "flotilla-" + config.hostId());
-        this.hasApplyThreads = !engine.applyWithStep();
-        startAgents(engine, configured == null);
+        startAgents(config.agentRunner() == null);
     }
 
     private static HostIdentity establishIdentity(NodeHostConfig config, LogDb store, RandomSource random)
@@ -198,16 +145,6 @@ public final class Engine {
         return identity;
     }
 
-    private SnapshotResources createTransfers(NodeHostConfig config) {
-        return new SnapshotResources(
-                config.snapshotLimits(),
-                MemoryShares.snapshotChunks(config.engine()),
-                InternalLimits.of(config.agentRunner()).smallFileBytes(),
-                snapshots,
-                config.directory().resolve("saving"),
-                clock);
-    }
-
     private void attachGuard() {
         if (clusterGuard != null) {
             clusterGuard.setListener(this::onGuardChanged);
@@ -217,74 +154,75 @@ public final class Engine {
 
     private void onGuardChanged() {
         if (!disableIfSuperseded()) {
-            addresses.reconnect();
+            addresses().reconnect();
         }
     }
 
     private boolean disableIfSuperseded() {
-        String failure = guardFailure();
+        String failure = health.guardFailure();
         if (failure != null) {
             workers.postToAll(new WorkerEvent.HostDisabled(failure));
         }
         return failure != null;
     }
 
-    private @Nullable String guardFailure() {
-        return clusterGuard == null ? null : clusterGuard.failure();
-    }
-
     private EngineContext createContext(NodeHostConfig config, RandomSource random, GroupEvents events) {
         EngineConfig engine = config.engine();
+        Clock clock = network.clock();
+        InternalLimits limits = InternalLimits.of(config.agentRunner());
+        LogDb log = InternalLimits.Source.of(config.agentRunner()).wrap(store);
+        Measurements metrics = new Measurements(config.metrics(), clock);
+        Completions completions = new Completions(config.completionExecutor());
+        AgentRunner runner = Objects.requireNonNullElseGet(
+                config.agentRunner(), () -> new ThreadRunner(clock, "flotilla-" + config.hostId()));
+        HostThreads threads = new HostThreads(engine, config.snapshotLimits(), runner, completions, clock);
         return new EngineContext(
                 engine,
-                InternalLimits.of(config.agentRunner()),
+                limits,
                 new MessageLimits(config.maxMessageBytes()),
                 clock,
                 random,
-                transport,
-                links,
-                logWriter,
-                logReader,
-                applyPool,
-                readPool,
-                callbackPool,
-                snapshotThreads,
-                BackgroundThreads.forHashes(clock),
-                BackgroundThreads.forCleanup(clock),
+                links().transport(),
+                links(),
+                new LogWriter(log, clock, workers::postToAll, rollbackDetector, metrics),
+                new LogReader(log, clock),
+                threads,
                 new StartWatch(),
-                transfers,
-                new Completions(config.completionExecutor()),
+                new SnapshotResources(
+                        config.snapshotLimits(),
+                        MemoryShares.snapshotChunks(engine),
+                        limits.smallFileBytes(),
+                        HostSnapshots.of(config),
+                        config.directory().resolve("saving"),
+                        threads.files,
+                        clock),
+                completions,
                 new StoreStall(engine.stepWorkers()),
-                memory,
-                new LogBudget(engine, InternalLimits.of(config.agentRunner()), store::capacity),
-                incarnations,
+                new RequestMemory(engine.maxBytesInMemory(), clock),
+                new LogBudget(engine, limits, store::capacity),
+                incarnations(),
                 rollbackDetector::sendStorePosition,
                 host -> !rollbackDetector.isTrusted(host),
                 events,
-                addresses,
-                destroyed,
+                addresses(),
+                new DestroyedGroups(store.records()),
                 metrics,
                 new GroupLog(clock),
                 new AtomicReference<>(LeaderCalls.NONE));
     }
 
-    private void startAgents(EngineConfig config, boolean mayHost) {
-        AgentRunner loop = config.hostOnEventLoop() && mayHost ? transport.eventLoopRunner() : null;
-        AgentRunner.Running writer = threads.start(logWriter, watch);
-        logWriter.setAgentHandle(writer);
-        AgentRunner.Running reader = threads.start(logReader, watch);
-        logReader.setAgentHandle(reader);
+    private void startAgents(boolean mayHost) {
+        AgentRunner threads = threads().runner();
+        AgentRunner loop = context.config().hostOnEventLoop() && mayHost
+                ? context.transport().eventLoopRunner()
+                : null;
+        AgentRunner.Running writer = threads.start(context.logWriter(), watch);
+        context.logWriter().setAgentHandle(writer);
+        AgentRunner.Running reader = threads.start(context.logReader(), watch);
+        context.logReader().setAgentHandle(reader);
         storeRuns.add(writer);
         storeRuns.add(reader);
-        applyPool.start(threads, watch);
-        if (hasApplyThreads) {
-            readPool.start(threads, watch);
-            callbackPool.start(threads, watch);
-        }
-        snapshotThreads.start(threads, watch);
-        context.hashThreads().start(threads, watch);
-        context.cleanupThreads().start(threads, watch);
-        transfers.start(threads, watch);
+        threads().startPools(watch);
         for (StepWorker worker : workers.all()) {
             AgentRunner.Running run = (loop != null ? loop : threads).start(worker, watch);
             stepRuns.add(run);
@@ -295,33 +233,13 @@ public final class Engine {
         }
     }
 
-    /** Starts an agent that the engine does not depend on. Its failure is only logged and reported in health. */
-    public AgentRunner.Running startAgent(EngineAgent agent) {
-        AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
-        agentFailures.put(agent.roleName(), failure);
-        return threads.start(agent, (dead, cause) -> {
-            OutOfMemoryExit.check(cause);
-            failure.set(cause);
-            LOG.error("agent {} died", dead.roleName(), cause);
-        });
-    }
-
     /**
      * Starts the agent that forgets peers.
      *
      * @param members tells which hosts the replicas of this host need at present
      */
     public AgentRunner.Running startPeerExpiry(Supplier<Predicate<String>> members) {
-        return startAgent(new PeerExpiry(this, peerRecords, members));
-    }
-
-    /** Describes each agent from {@link #startAgent} that has died. The replicas continue without it. */
-    public List<String> describeDeadAgents() {
-        return agentFailures.entrySet().stream()
-                .filter(agent -> agent.getValue().get() != null)
-                .map(dead -> "the " + dead.getKey() + " thread died ("
-                        + dead.getValue().get() + "); restart this host")
-                .toList();
+        return threads().startAgent(new PeerExpiry(clock(), peerRecords, members));
     }
 
     /** Call before a replica starts. */
@@ -364,11 +282,6 @@ public final class Engine {
         workers.broadcast(new HostMessage.Leaving(dispatcher.processIncarnation()));
     }
 
-    /** Whether the host is disabled because its data belongs to a second cluster, or to an earlier generation. */
-    public boolean isSplitBrain() {
-        return rollbackDetector.isSplitBrain() || guardFailure() != null;
-    }
-
     /**
      * Whether peers may accept this host's log store although they have persisted a different store incarnation for
      * this host.
@@ -381,12 +294,24 @@ public final class Engine {
         return clusterGuard;
     }
 
+    public HostNetwork network() {
+        return network;
+    }
+
+    public HostThreads threads() {
+        return context.threads();
+    }
+
+    public EngineHealth health() {
+        return health;
+    }
+
     public StepWorkers workers() {
         return workers;
     }
 
     public PeerLinks links() {
-        return links;
+        return network.links();
     }
 
     GroupEvents events() {
@@ -394,11 +319,11 @@ public final class Engine {
     }
 
     public RefusedHosts refusedHosts() {
-        return incarnations.refused();
+        return incarnations().refused();
     }
 
     public Clock clock() {
-        return clock;
+        return network.clock();
     }
 
     /** The handshake's feature bits for hibernation and for support (relying on pulses instead of heartbeats). */
@@ -426,26 +351,11 @@ public final class Engine {
     }
 
     public Measurements metrics() {
-        return metrics;
-    }
-
-    /** Whether invitations wait for a thread. */
-    public boolean hasQueuedOpenings() {
-        return transfers.hasQueuedOpenings();
+        return context.metrics();
     }
 
     public DestroyedGroups destroyedGroups() {
-        return destroyed;
-    }
-
-    /** Runs the start of a new replica, which may block; false if the queue is full or the host is closing. */
-    public boolean runBlocking(Runnable work) {
-        return transfers.submitOpening(work);
-    }
-
-    /** Queues a start that may restore a snapshot; false if the queue is full or the host is closing. */
-    public boolean runRestore(MeteredWork start) {
-        return transfers.submitRecovery(start);
+        return context.destroyed();
     }
 
     /** Reports the start in health while it makes no progress. */
@@ -458,41 +368,12 @@ public final class Engine {
         context.starts().end(groupId, meter);
     }
 
-    /** Queues the hash of a consistency check; false if the queue is full or the host is closing. */
-    public boolean runHash(Runnable hash) {
-        return context.hashThreads().offer(hash);
-    }
-
-    /** Queues the deletion of a replica's state; false if the queue is full or the host is closing. */
-    public boolean runCleanup(Runnable cleanup) {
-        return context.cleanupThreads().offer(cleanup);
-    }
-
-    /** Runs a computation on an apply thread, or on the calling thread if the pool is full or stopped. */
-    public void runOnPool(Runnable work) {
-        if (!applyPool.offer(work)) {
-            work.run();
-        }
-    }
-
-    /** Completes callers' futures on a thread for user code, or on the calling thread if there is none. */
-    public void runCallback(Runnable completing) {
-        if (!context.completions().trySubmit(completing) && !(hasApplyThreads && callbackPool.offer(completing))) {
-            completing.run();
-        }
-    }
-
-    /** The highest application version that this host can apply. */
-    public int applicationVersion() {
-        return Handshake.applicationVersion(incarnations.ownFeatures());
-    }
-
     public HostIdentity identity() {
         return identity;
     }
 
     public HostSnapshots snapshots() {
-        return snapshots;
+        return context.transfers().storage();
     }
 
     public GroupLog groupLog() {
@@ -505,55 +386,19 @@ public final class Engine {
 
     /** The memory budget for the proposals of all groups. */
     public RequestMemory memory() {
-        return memory;
+        return context.memory();
     }
 
     public PeerIncarnations incarnations() {
-        return incarnations;
+        return network.incarnations();
     }
 
     RollbackDetector rollbackDetector() {
         return rollbackDetector;
     }
 
-    /** True while the log store has no space. */
-    public boolean isStoreFull() {
-        return logWriter.isFull();
-    }
-
-    /** Why this host is disabled; null while it is active. */
-    public @Nullable String failure() {
-        String breakdown = fatalFailure();
-        String refusal = breakdown != null ? breakdown : guardFailure();
-        return refusal != null ? refusal : rollbackDetector.rollbackReason();
-    }
-
-    /**
-     * Why no replica can be started; null if replicas can be started. A rollback of the log store is not fatal: the
-     * replicas start, but stay disabled.
-     */
-    public @Nullable String fatalFailure() {
-        String failure = watch.failure();
-        return failure != null ? failure : logWriter.fenceReason();
-    }
-
     public void setLeaderCalls(LeaderCalls calls) {
         context.leaderCalls().set(calls);
-    }
-
-    /** Whether this host should be given leaderships: a leader with a full or stalled store blocks its group. */
-    public boolean acceptsLeaders() {
-        return !workers.isDraining() && failure() == null && !isStoreBlocked();
-    }
-
-    /** Whether the log store is full, or has left a write waiting for a second. */
-    public boolean isStoreBlocked() {
-        return isStoreFull() || pendingWriteAgeMs() >= SLOW_STORE_MS;
-    }
-
-    /** See {@link LogWriter#takeShortestCommitNs}. */
-    public long takeShortestFlushNs() {
-        return logWriter.takeShortestCommitNs();
     }
 
     /** Makes the log store flush, so that an idle disk is measured too. The write changes nothing. */
@@ -561,24 +406,10 @@ public final class Engine {
         workers.saveRecord(identity.recordWrite(), whenDurable);
     }
 
-    /** How long the oldest pending write has waited for the log store, in milliseconds; 0 while the disk is full. */
-    public long pendingWriteAgeMs() {
-        return TimeUnit.NANOSECONDS.toMillis(Math.max(
-                logWriter.currentCommitAgeNs(),
-                isStoreFull() ? 0 : context.storeStall().longestNs()));
-    }
-
     /** Describes each call into user code that has not returned in time. */
     public List<String> describeStuckCalls() {
-        List<String> text = applyPool.describeStuckTasks();
-        text.addAll(readPool.describeStuckTasks());
-        text.addAll(callbackPool.describeStuckTasks());
-        text.addAll(context.cleanupThreads().describeStuckTasks());
-        text.addAll(snapshotThreads.pool().describeStuckTasks());
-        text.addAll(context.hashThreads().describeStuckTasks());
         long stalledNs = TimeUnit.MILLISECONDS.toNanos(context.config().stuckAfterMs());
-        text.addAll(snapshotThreads.pool().describeStalledTasks(stalledNs));
-        text.addAll(transfers.describeStuckTasks(stalledNs));
+        List<String> text = threads().describeStuckTasks(stalledNs);
         text.addAll(context.starts().describeStalledStarts(stalledNs));
         return text;
     }
@@ -599,9 +430,12 @@ public final class Engine {
         for (StepWorker worker : workers.all()) {
             worker.counters().gauges().published().forEach(all::add);
         }
-        all.add("memory_lent_bytes", memory.budget().reservedBytes());
-        all.add("credit_held_bytes", links.heldCreditBytes());
-        all.add("user_work", applyPool.queuedCount() + readPool.queuedCount() + callbackPool.queuedCount());
+        all.add("memory_lent_bytes", memory().budget().reservedBytes());
+        all.add("credit_held_bytes", links().heldCreditBytes());
+        HostThreads threads = threads();
+        all.add(
+                "user_work",
+                threads.applyPool.queuedCount() + threads.readPool.queuedCount() + threads.callbackPool.queuedCount());
         all.publish();
         return all.published();
     }
@@ -611,31 +445,7 @@ public final class Engine {
     }
 
     public AddressBook addresses() {
-        return addresses;
-    }
-
-    /**
-     * Waits for a future of this engine. Blocks; not for engine threads.
-     *
-     * @throws FlotillaException the failure of the future, or {@code DeadlineExceeded} after a timeout or an
-     *     interrupt; the interrupt flag stays set
-     */
-    public <T> T await(CompletableFuture<T> answer, Duration timeout) {
-        if (!threads.await(answer, timeout.toMillis())) {
-            throw new FlotillaException.DeadlineExceeded(
-                    Outcome.UNKNOWN,
-                    Thread.currentThread().isInterrupted()
-                            ? "the calling thread was interrupted"
-                            : "timed out after " + timeout);
-        }
-        try {
-            return answer.join();
-        } catch (CompletionException e) {
-            if (e.getCause() instanceof FlotillaException known) {
-                throw known;
-            }
-            throw e;
-        }
+        return network.addresses();
     }
 
     /**
@@ -648,8 +458,7 @@ public final class Engine {
      */
     public boolean close(
             CompletableFuture<?> starts, List<Runnable> lastWork, Supplier<List<WriteBatch.RecordWrite>> lastRecords) {
-        EngineShutdown shutdown =
-                new EngineShutdown(context, threads, ActiveReplicas.stoppedError("host " + identity.hostId()));
+        EngineShutdown shutdown = new EngineShutdown(context, ActiveReplicas.stoppedError("host " + identity.hostId()));
         shutdown.awaitStarts(starts);
         setLeaderCalls(LeaderCalls.NONE); // a closing host can store no results
         shutdown.awaitDrain(
@@ -661,7 +470,7 @@ public final class Engine {
         shutdown.failCalls(workers.all());
         context.groupLog().flush();
         ended &= shutdown.stopAgents(storeRuns);
-        if (ended && failure() == null) {
+        if (ended && health.failure() == null) {
             ended = shutdown.saveRecords(store, lastRecords.get());
         }
         if (!ended) {

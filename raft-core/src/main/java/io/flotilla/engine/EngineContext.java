@@ -11,16 +11,15 @@ import io.flotilla.engine.log.LogReader;
 import io.flotilla.engine.log.LogWriter;
 import io.flotilla.engine.log.StoreStall;
 import io.flotilla.engine.routing.RoutingContext;
-import io.flotilla.engine.runtime.BackgroundThreads;
+import io.flotilla.engine.runtime.HostThreads;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.runtime.MemoryShares;
-import io.flotilla.engine.runtime.SnapshotThreads;
 import io.flotilla.engine.runtime.StartWatch;
-import io.flotilla.engine.runtime.TaskPool;
 import io.flotilla.engine.snapshot.SnapshotResources;
 import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.replica.Completions;
+import io.flotilla.replica.HostResources;
 import io.flotilla.report.GroupLog;
 import io.flotilla.request.LeaderCalls;
 import io.flotilla.request.Measurements;
@@ -29,6 +28,7 @@ import io.flotilla.request.RequestMemory;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.RandomSource;
 import io.flotilla.spi.Transport;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -51,14 +51,8 @@ record EngineContext(
         PeerLinks links,
         LogWriter logWriter,
         LogReader logReader,
-        TaskPool applyPool,
-        TaskPool readPool,
-        TaskPool callbackPool,
-        SnapshotThreads snapshotThreads,
-        BackgroundThreads hashThreads,
-        BackgroundThreads cleanupThreads,
+        HostThreads threads,
         StartWatch starts,
-
         SnapshotResources transfers,
         Completions completions,
         StoreStall storeStall,
@@ -75,6 +69,19 @@ record EngineContext(
         AtomicReference<LeaderCalls> leaderCalls) {
     Peers peers() {
         return new Peers(incarnations, addresses, transport);
+    }
+
+    HostResources resources() {
+        return new HostResources(
+                incarnations.ownHostId(),
+                logReader.store(),
+                limits.maxPartBytes(),
+                config.applyWithStep(),
+                completions,
+                () -> Objects.requireNonNull(leaderCalls.get()),
+                transfers.diskSpace(),
+                metrics,
+                groupLog);
     }
 
     RoutingContext routing() {

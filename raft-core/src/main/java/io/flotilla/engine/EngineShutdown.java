@@ -16,6 +16,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,9 +39,9 @@ final class EngineShutdown {
     /** The error with which the calls still in flight are failed. */
     private final FlotillaException cause;
 
-    EngineShutdown(EngineContext context, AgentRunner threads, FlotillaException cause) {
+    EngineShutdown(EngineContext context, FlotillaException cause) {
         this.context = context;
-        this.threads = threads;
+        this.threads = context.threads().runner();
         this.cause = cause;
     }
 
@@ -79,15 +80,9 @@ final class EngineShutdown {
      * abandoned.
      */
     void stopUserCode(List<Runnable> closeMachines) {
-        boolean ended =
-                tryStep("stop snapshots", () -> context.snapshotThreads().stop(STOP_TIMEOUT_MS, cause));
-        ended &= tryStep("stop snapshot transfers", () -> context.transfers().stop(STOP_TIMEOUT_MS, cause));
-        ended &= tryStep("stop hashes", () -> context.hashThreads().stop(STOP_TIMEOUT_MS, cause));
-        ended &= tryStep("stop lookups", () -> context.readPool().stop(STOP_TIMEOUT_MS, cause));
-        closeStateMachines(closeMachines);
-        ended &= tryStep("stop the apply threads", () -> context.applyPool().stop(STOP_TIMEOUT_MS, cause));
-        ended &= tryStep("stop callbacks", () -> context.callbackPool().stop(STOP_TIMEOUT_MS, cause));
-        ended &= tryStep("stop cleanups", () -> context.cleanupThreads().stop(STOP_TIMEOUT_MS, cause));
+        Predicate<TaskPool> stop =
+                pool -> tryStep("stop the " + pool.role() + " threads", () -> pool.stop(STOP_TIMEOUT_MS, cause));
+        boolean ended = context.threads().stopPools(stop, () -> closeStateMachines(closeMachines));
         if (!ended) {
             LOG.error("abandoning threads that are stuck in user code");
         }
@@ -95,7 +90,7 @@ final class EngineShutdown {
 
     /** Waits for as long as state machines keep closing, and gives up once none has closed for the stop timeout. */
     private void closeStateMachines(List<Runnable> closeMachines) {
-        TaskPool pool = context.applyPool();
+        TaskPool pool = context.threads().applyPool;
         AtomicInteger open = new AtomicInteger(closeMachines.size());
         CompletableFuture<?> closed = submitCloseTasks(closeMachines, pool, open);
         int fewest = Integer.MAX_VALUE;

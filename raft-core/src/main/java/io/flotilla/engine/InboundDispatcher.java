@@ -317,11 +317,11 @@ final class InboundDispatcher implements TransportListener {
         } else if (message instanceof HostMessage.StoreAt at) {
             engine.rollbackDetector().onStoreAt(from, at.point());
         } else if (message instanceof HostMessage.BootstrapConflict other) {
-            workers.of(other.groupId()).post(new WorkerEvent.ConflictReported(other, from));
+            workers.of(other.groupId()).post(new WorkerEvent.FromHost(other, from));
         } else if (message instanceof HostMessage.RemovalQuery orphan) {
-            workers.of(orphan.groupId()).post(new WorkerEvent.RemovalQueried(orphan, from));
+            workers.of(orphan.groupId()).post(new WorkerEvent.FromHost(orphan, from));
         } else if (message instanceof HostMessage.LeaderLookup wanted) {
-            workers.of(wanted.groupId()).post(new WorkerEvent.LeaderRequested(wanted.groupId(), from));
+            workers.of(wanted.groupId()).post(new WorkerEvent.FromHost(wanted, from));
         } else if (message instanceof HostMessage.Destroyed destroyed) {
             workers.of(destroyed.groupId()).post(new WorkerEvent.Destroyed(destroyed));
         } else if (message instanceof HostMessage.Draining state) {
@@ -342,17 +342,17 @@ final class InboundDispatcher implements TransportListener {
             engine.incarnations().loads().onBadLinks(from, links, engine.clock().nanoTime());
         } else if (message instanceof HostMessage.Pulse pulse) {
             engine.links().silences(from).onPulse(pulse.timeoutMs());
-            workers.postToAll(new WorkerEvent.Pulsed(pulse, from));
+            workers.postToAll(new WorkerEvent.FromHost(pulse, from));
         } else if (message instanceof HostMessage.Support support) {
-            workers.of(support.groupId()).post(new WorkerEvent.Supported(support, from));
+            workers.of(support.groupId()).post(new WorkerEvent.FromHost(support, from));
         } else if (message instanceof HostMessage.PeerFeatures report) {
             records.onFeatures(report);
         } else if (message instanceof HostMessage.InitialMemberQuery query) {
-            workers.of(query.groupId()).post(new WorkerEvent.MemberQueried(query, from));
+            workers.of(query.groupId()).post(new WorkerEvent.FromHost(query, from));
         } else if (message instanceof HostMessage.InitialMemberAnswer answer) {
-            workers.of(answer.groupId()).post(new WorkerEvent.MemberAnswered(answer, from));
+            workers.of(answer.groupId()).post(new WorkerEvent.FromHost(answer, from));
         } else if (message instanceof HostMessage.LeaderLookupResponse at) {
-            workers.of(at.groupId()).post(new WorkerEvent.LeaderReported(at, from));
+            workers.of(at.groupId()).post(new WorkerEvent.FromHost(at, from));
         } else if (message instanceof HostMessage.Bootstrap bootstrap) {
             onBootstrapMessage(from, bootstrap);
         }
@@ -362,11 +362,11 @@ final class InboundDispatcher implements TransportListener {
         if (message instanceof HostMessage.GroupList list) {
             records.recordPinnedBy(from, list.store(), list.groups());
         } else if (message instanceof HostMessage.GroupListQuery query) {
-            postWhenOpen(0, new WorkerEvent.GroupListQueried(query.store(), from));
+            postWhenOpen(0, new WorkerEvent.FromHost(query, from));
         } else if (message instanceof HostMessage.BootstrapQuery query) {
-            postWhenOpen(query.worker() % workers.count(), new WorkerEvent.BootstrapQueried(query, from));
+            postWhenOpen(query.worker() % workers.count(), new WorkerEvent.FromHost(query, from));
         } else if (message instanceof HostMessage.BootstrapAnswer answer && answer.worker() < workers.count()) {
-            workers.get(answer.worker()).post(new WorkerEvent.BootstrapAnswered(answer, from));
+            workers.get(answer.worker()).post(new WorkerEvent.FromHost(answer, from));
         }
     }
 

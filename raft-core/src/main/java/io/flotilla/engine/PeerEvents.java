@@ -13,10 +13,8 @@ import java.util.TreeSet;
 /** Passes connection changes and the messages of other hosts to the parts of a step worker. Owned by that worker. */
 record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
     void deliver(WorkerEvent event) {
-        if (event instanceof WorkerEvent.Pulsed pulsed) {
-            parts.hibernation.onPulse(pulsed.pulse(), pulsed.fromHost());
-        } else if (event instanceof WorkerEvent.Supported supported) {
-            parts.hibernation.onSupport(supported.support(), supported.fromHost());
+        if (event instanceof WorkerEvent.FromHost received) {
+            onMessage(received.message(), received.hostId());
         } else if (event instanceof WorkerEvent.Destroyed destroyed) {
             onDestroyed(destroyed.group());
         } else if (event instanceof WorkerEvent.Unreachable lost) {
@@ -28,32 +26,40 @@ record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
             parts.groupLists.onConnectionChanged(lost.hostId());
         } else if (event instanceof WorkerEvent.Connected connected) {
             onConnected(connected.hostId());
-        } else if (event instanceof WorkerEvent.ConflictReported other) {
-            parts.conflicts.onConflict(other.group(), other.fromHost());
-        } else if (event instanceof WorkerEvent.RemovalQueried orphaned) {
-            parts.deletion.answerIfDestroyed(orphaned.query().groupId(), orphaned.fromHost());
-            parts.removalProbe.onQuery(orphaned.query(), orphaned.fromHost());
-        } else if (event instanceof WorkerEvent.LeaderRequested wanted) {
-            parts.deletion.answerIfDestroyed(wanted.groupId(), wanted.fromHost());
-            parts.referrals.beforeResponse(wanted.fromHost(), parts.timers.nowNs());
-            parts.server.serveLookup(wanted.groupId(), wanted.fromHost());
-            wakeIfQueued(wanted.groupId());
-        } else if (event instanceof WorkerEvent.LeaderReported located) {
-            parts.router.onLookupResponse(located.response(), located.fromHost());
-        } else if (event instanceof WorkerEvent.MemberQueried queried) {
-            if (!parts.deletion.answerIfDestroyed(queried.query().groupId(), queried.fromHost())) {
-                parts.memberChecks.onQuery(queried.query(), queried.fromHost());
-            }
-        } else if (event instanceof WorkerEvent.MemberAnswered answered) {
-            parts.memberStarts.onAnswer(answered.answer(), answered.fromHost());
         } else if (event instanceof WorkerEvent.PinsChanged) {
             parts.lifecycle.onPinsChanged();
-        } else if (event instanceof WorkerEvent.GroupListQueried queried) {
-            parts.groupLists.onQuery(queried.store(), queried.fromHost());
-        } else if (event instanceof WorkerEvent.BootstrapQueried queried) {
-            parts.memberChecks.onBootstrapQuery(queried.query(), queried.fromHost());
-        } else if (event instanceof WorkerEvent.BootstrapAnswered answered) {
-            parts.bootstrapQueries.onAnswer(answered.answer(), answered.fromHost());
+        }
+    }
+
+    private void onMessage(HostMessage message, String from) {
+        if (message instanceof HostMessage.Pulse pulse) {
+            parts.hibernation.onPulse(pulse, from);
+        } else if (message instanceof HostMessage.Support support) {
+            parts.hibernation.onSupport(support, from);
+        } else if (message instanceof HostMessage.BootstrapConflict other) {
+            parts.conflicts.onConflict(other, from);
+        } else if (message instanceof HostMessage.RemovalQuery query) {
+            parts.deletion.answerIfDestroyed(query.groupId(), from);
+            parts.removalProbe.onQuery(query, from);
+        } else if (message instanceof HostMessage.LeaderLookup wanted) {
+            parts.deletion.answerIfDestroyed(wanted.groupId(), from);
+            parts.referrals.beforeResponse(from, parts.timers.nowNs());
+            parts.server.serveLookup(wanted.groupId(), from);
+            wakeIfQueued(wanted.groupId());
+        } else if (message instanceof HostMessage.LeaderLookupResponse response) {
+            parts.router.onLookupResponse(response, from);
+        } else if (message instanceof HostMessage.InitialMemberQuery query) {
+            if (!parts.deletion.answerIfDestroyed(query.groupId(), from)) {
+                parts.memberChecks.onQuery(query, from);
+            }
+        } else if (message instanceof HostMessage.InitialMemberAnswer answer) {
+            parts.memberStarts.onAnswer(answer, from);
+        } else if (message instanceof HostMessage.GroupListQuery query) {
+            parts.groupLists.onQuery(query.store(), from);
+        } else if (message instanceof HostMessage.BootstrapQuery query) {
+            parts.memberChecks.onBootstrapQuery(query, from);
+        } else if (message instanceof HostMessage.BootstrapAnswer answer) {
+            parts.bootstrapQueries.onAnswer(answer, from);
         }
     }
 

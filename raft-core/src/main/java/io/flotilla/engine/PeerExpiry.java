@@ -2,6 +2,7 @@ package io.flotilla.engine;
 
 import io.flotilla.engine.flow.PeerLinks;
 import io.flotilla.engine.identity.AddressBook;
+import io.flotilla.spi.Clock;
 import io.flotilla.spi.EngineAgent;
 import io.flotilla.spi.Transport.ConnectionInfo;
 import java.util.List;
@@ -24,7 +25,7 @@ final class PeerExpiry implements EngineAgent {
     private static final Logger LOG = LoggerFactory.getLogger(PeerExpiry.class);
     private static final long PERIOD_NS = 1_000_000_000L;
 
-    private final Engine engine;
+    private final Clock clock;
     private final PeerRecords records;
     private final AddressBook addresses;
     private final PeerLinks links;
@@ -36,13 +37,13 @@ final class PeerExpiry implements EngineAgent {
     private long dueNs;
 
     /** @param members looks at every replica, and so is called only when a peer is about to expire */
-    PeerExpiry(Engine engine, PeerRecords records, Supplier<Predicate<String>> members) {
-        this.engine = engine;
+    PeerExpiry(Clock clock, PeerRecords records, Supplier<Predicate<String>> members) {
+        this.clock = clock;
         this.records = records;
         this.addresses = records.addresses();
         this.links = records.links();
         this.members = members;
-        this.dueNs = engine.clock().nanoTime() + PERIOD_NS;
+        this.dueNs = clock.nanoTime() + PERIOD_NS;
     }
 
     @Override
@@ -57,7 +58,7 @@ final class PeerExpiry implements EngineAgent {
 
     @Override
     public int doWork() {
-        long nowNs = engine.clock().nanoTime();
+        long nowNs = clock.nanoTime();
         if (nowNs - dueNs >= 0) {
             dueNs = nowNs + PERIOD_NS;
             expire(nowNs, links.timings().peerExpiryNs());
@@ -91,6 +92,6 @@ final class PeerExpiry implements EngineAgent {
                 }
             }
         }
-        engine.refusedHosts().forgetOlderThan(nowNs - expiryNs, addresses::contains);
+        records.incarnations().refused().forgetOlderThan(nowNs - expiryNs, addresses::contains);
     }
 }

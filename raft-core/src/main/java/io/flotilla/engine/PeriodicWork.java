@@ -42,12 +42,7 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers, FrameDelivery frames) i
     @Override
     public void runHousekeeping() {
         long nowNs = parts.timers.nowNs();
-        parts.context.applyPool().checkForStuckTasks(nowNs);
-        parts.context.readPool().checkForStuckTasks(nowNs);
-        parts.context.callbackPool().checkForStuckTasks(nowNs);
-        parts.context.cleanupThreads().checkForStuckTasks(nowNs);
-        parts.context.snapshotThreads().pool().checkForStuckTasks(nowNs);
-        parts.context.hashThreads().checkForStuckTasks(nowNs);
+        parts.context.threads().checkForStuckTasks(nowNs);
         parts.context.transfers().runHousekeeping(nowNs);
         if (parts.number == 0) {
             parts.context.periodicHostMessages().accept(parts.outbound);
@@ -118,10 +113,7 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers, FrameDelivery frames) i
 
     @Override
     public void beat(boolean storeStalled) {
-        parts.context.applyPool().replaceBlockedThreads(parts.timers.nowNs());
-        parts.context.readPool().replaceBlockedThreads(parts.timers.nowNs());
-        parts.context.cleanupThreads().replaceBlockedThreads(parts.timers.nowNs());
-        parts.context.transfers().replaceBlockedThreads(parts.timers.nowNs());
+        parts.context.threads().replaceBlockedThreads(parts.timers.nowNs());
         parts.context.starts().sample(parts.timers.nowNs());
         parts.snapshotScheduler.replaceSlowSaves(parts.timers.nowNs());
         parts.hibernation.onHeartbeatInterval(storeStalled);

@@ -31,6 +31,10 @@ import org.jspecify.annotations.Nullable;
  *   4 Submit one write batch for all changed groups to the log writer.
  * </pre>
  *
+ * <p>Step 2 also runs early, wherever code must see the effect of the inputs so far: after the frames, before a replica
+ * sleeps or stops, before a message counts as lost, and when a link has credit again. It only fills the batches of
+ * steps 3 and 4.
+ *
  * <p>The {@link io.flotilla.engine.log.LogWriter} commits all pending batches with one transaction and one fsync, then
  * posts {@code WorkerEvent.Durable}. Only then does the protocol release the votes and append acknowledgements that
  * depend on the write. They are sent with that iteration's frames.
@@ -128,24 +132,64 @@ public final class StepWorker implements EngineAgent {
     }
 
     private int runIteration() {
+        long nowNs = beginIteration();
+        int work = stepGroups(nowNs);
+        processGroups();
+        work += sendFrames();
+        submitWrites();
+        return work + endIteration(nowNs);
+    }
+
+    private long beginIteration() {
         long nowNs = parts.context.clock().nanoTime();
         iterationNs = nowNs;
         dueNs = nowNs;
         timers.beginIteration(nowNs);
         parts.outbound.beginIteration();
         parts.admission.beginIteration(groups.awakeCount() + groups.suspendedCount());
+        return nowNs;
+    }
+
+    private int stepGroups(long nowNs) {
         int work = drainEvents(EVENTS_PER_ITERATION);
         work += drainNetwork(work < EVENTS_PER_ITERATION) + parts.hibernation.applyLapses();
-        groups.process();
+        processGroups(); // committed entries do not wait for the new requests
         parts.userCode.flush();
         work += drainControls(CONTROLS_PER_ITERATION) + parts.timerEntries.run(nowNs) + drainRequests();
         parts.bootstrapChecks.run();
-        work += timers.run(periodic, groups);
+        return work + timers.run(periodic, groups);
+    }
+
+    private void processGroups() {
         groups.process();
-        work += parts.outbound.serveWaiters();
-        work += flush();
-        timers.endIteration(nowNs);
+    }
+
+    private int sendFrames() {
+        int work = parts.outbound.serveWaiters();
+        parts.outbound.flush();
+        parts.counters.setMessages(parts.outbound.messageCount());
+        parts.counters.setSentBytes(parts.outbound.sentBytes());
+        if (!parts.outbound.hostsWithDrops().isEmpty()
+                || !parts.outbound.unsentRequestIds().isEmpty()) {
+            parts.outbound.hostsWithDrops().forEach(groups.leaders()::onUnreachable);
+            parts.router.onUnsent(parts.outbound.unsentRequestIds());
+            parts.outbound.clearDropped();
+        }
         return work;
+    }
+
+    private void submitWrites() {
+        if (parts.writes.submit(parts.context.logWriter(), inbox, timers.protocolNowNs())) {
+            parts.counters.onWriteBatch();
+        }
+    }
+
+    /** Returns 1 if work is left for the next iteration. */
+    private int endIteration(long nowNs) {
+        parts.userCode.flush();
+        int left = groups.anyTouched() || parts.hibernation.hasLapses() ? 1 : 0;
+        timers.endIteration(nowNs);
+        return left;
     }
 
     private int drainEvents(int limit) {
@@ -207,23 +251,6 @@ public final class StepWorker implements EngineAgent {
         routing = null;
         parts.admission.endIteration();
         return count;
-    }
-
-    private int flush() {
-        parts.outbound.flush();
-        parts.counters.setMessages(parts.outbound.messageCount());
-        parts.counters.setSentBytes(parts.outbound.sentBytes());
-        if (!parts.outbound.hostsWithDrops().isEmpty()
-                || !parts.outbound.unsentRequestIds().isEmpty()) {
-            parts.outbound.hostsWithDrops().forEach(groups.leaders()::onUnreachable);
-            parts.router.onUnsent(parts.outbound.unsentRequestIds());
-            parts.outbound.clearDropped();
-        }
-        if (parts.writes.submit(parts.context.logWriter(), inbox, timers.protocolNowNs())) {
-            parts.counters.onWriteBatch();
-        }
-        parts.userCode.flush();
-        return groups.anyTouched() || parts.hibernation.hasLapses() ? 1 : 0;
     }
 
     @Override

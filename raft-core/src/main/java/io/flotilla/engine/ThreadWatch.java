@@ -137,8 +137,8 @@ final class ThreadWatch implements EngineAgent, AgentRunner.FailureListener {
             return;
         }
         // The threads for user code complete the futures that fail below.
-        context.applyPool().restartDeadThreads();
-        context.callbackPool().restartDeadThreads();
+        context.threads().applyPool.restartDeadThreads();
+        context.threads().callbackPool.restartDeadThreads();
         for (int i = 0; i < workers.size(); i++) {
             StepWorker worker = workers.get(i);
             if (worker.hasEnded() && !answered[i]) {

@@ -25,6 +25,7 @@ import io.flotilla.engine.routing.Referrals;
 import io.flotilla.engine.routing.RequestRouter;
 import io.flotilla.engine.routing.RoutingContext;
 import io.flotilla.engine.runtime.CallbackExecutor;
+import io.flotilla.engine.runtime.HostThreads;
 import io.flotilla.engine.runtime.MemoryShares;
 import io.flotilla.engine.snapshot.SnapshotFetcher;
 import io.flotilla.engine.snapshot.SnapshotScheduler;
@@ -85,6 +86,7 @@ final class WorkerParts {
         this.number = number;
         this.context = context;
         EngineConfig config = context.config();
+        HostThreads threads = context.threads();
         inbox = new Inbox(MemoryShares.inboundFrames(config));
         timers = new Timers(config, context.clock().nanoTime());
         timerEntries = new TimerEntryScheduler(inbox);
@@ -97,29 +99,23 @@ final class WorkerParts {
         refusedAppends = new RefusedAppends(groups, timers);
         referrals = new Referrals(context.peers(), outbound);
         userCode = new CallbackExecutor(
-                context.completions(), context.applyPool(), context.callbackPool(), config.applyWithStep());
+                context.completions(), threads.applyPool, threads.callbackPool, config.applyWithStep());
         RoutingContext routing = context.routing();
         long firstRequestId = context.random().nextLong();
         router =
                 new RequestRouter(number, firstRequestId, routing, groups, starting, timers, inbox, outbound, userCode);
         server = new PeerRequestServer(routing, router, groups, timers, inbox, outbound, userCode);
         snapshotSender = new SnapshotSender(context.transfers(), inbox, timers, groups, outbound);
-        snapshotScheduler =
-                new SnapshotScheduler(context.snapshotThreads(), context.transfers(), inbox, groups, writes, counters);
-        deletion = new ReplicaDeletion(
-                writes, snapshotScheduler, outbound, userCode, context.destroyed(), context.events());
-        drainer = new Drainer(groups, timers, outbound, context.peers(), server);
         compaction = new Compaction(
                 groups, timers, context.incarnations(), context.transfers().diskSpace());
         reclaimer = new LogReclaimer(number, context.logBudget(), groups, timers, compaction);
-        services = createServices();
+        snapshotScheduler = createSnapshotScheduler();
+        deletion = new ReplicaDeletion(
+                writes, snapshotScheduler, outbound, userCode, context.destroyed(), context.events());
+        drainer = new Drainer(groups, timers, outbound, context.peers(), server);
+        services = new WorkerServices(this);
         Lifecycle.Host host = new Lifecycle.Host(
-                config,
-                context.limits(),
-                context.random(),
-                context.incarnations(),
-                context.transfers(),
-                context.events());
+                config, context.limits(), context.random(), context.incarnations(), threads, context.events());
         lifecycle =
                 new Lifecycle(host, timers, groups, starting, writes, services, snapshotScheduler, counters, router);
         snapshotFetcher = new SnapshotFetcher(
@@ -151,21 +147,17 @@ final class WorkerParts {
         readStall = new ReadStall(context.logReader());
     }
 
-    private WorkerServices createServices() {
-        return new WorkerServices(
+    private SnapshotScheduler createSnapshotScheduler() {
+        return new SnapshotScheduler(
+                context.threads().snapshots,
+                context.transfers(),
                 inbox,
-                context,
-                timers,
-                timerEntries,
                 groups,
                 writes,
-                outbound,
-                appends,
-                router,
-                userCode,
-                snapshotScheduler,
-                deletion,
-                reclaimer);
+                counters,
+                timers,
+                reclaimer,
+                context.limits().laggingLogBytes());
     }
 
     /** Fails the pending work of all parts, because the worker has stopped. */

@@ -86,6 +86,7 @@ public final class HostGroups implements Groups, LeaderCalls.Host {
     private final Rebuilds rebuilds;
     // Each kind of call has its own queue, so that a loop of one kind does not hold up a call of another.
     private final PacedChanges changes;
+    private final SnapshotExport exports;
     private final CallPacer creationPacer;
     private final CallPacer transferPacer;
     private final CallPacer snapshotPacer;
@@ -109,7 +110,7 @@ public final class HostGroups implements Groups, LeaderCalls.Host {
         this.rebuilds = rebuilds;
         this.creator = creator;
         this.registry = registry;
-        this.starts = new ManualStarts(engine, lifecycle, registry);
+        this.starts = new ManualStarts(engine.network(), engine.threads(), lifecycle, registry);
         this.engine = engine;
         this.requests = requests;
         this.checks = checks;
@@ -118,7 +119,8 @@ public final class HostGroups implements Groups, LeaderCalls.Host {
         this.lifecycle = lifecycle;
         this.calls = calls;
         this.inactiveMembers = inactiveMembers;
-        this.changes = new PacedChanges(engine, requests);
+        this.changes = new PacedChanges(engine.network(), requests);
+        this.exports = new SnapshotExport(engine.threads(), engine.snapshots(), requests);
         this.creationPacer = new CallPacer(requests, "creations", CallPacer.GROUP_SLOT);
         this.transferPacer = new CallPacer(requests, "leadership transfers", CallPacer.GROUP_SLOT);
         this.snapshotPacer = new CallPacer(requests, "snapshots", CallPacer.GROUP_SLOT);
@@ -138,7 +140,7 @@ public final class HostGroups implements Groups, LeaderCalls.Host {
                 groupId,
                 timeout,
                 left -> creator.createOn(groupId, hosts, new Deadline(requests, left, creationPacer::pauseFactor)),
-                () -> UnconnectedHosts.describe(engine, hosts)));
+                () -> UnconnectedHosts.describe(engine.network(), hosts)));
     }
 
     @Override
@@ -546,21 +548,21 @@ public final class HostGroups implements Groups, LeaderCalls.Host {
         Objects.requireNonNull(file, "file");
         EngineThreads.requireNonEngineThread("exportSnapshot");
         lifecycle.requireOpen();
-        return SnapshotExport.export(engine, requests, groupId, file);
+        return exports.export(groupId, file);
     }
 
     @Override
     public OpenSnapshot openSnapshot(long groupId) {
         EngineThreads.requireNonEngineThread("openSnapshot");
         lifecycle.requireOpen();
-        return SnapshotExport.open(engine, requests, groupId);
+        return exports.open(groupId);
     }
 
     @Override
     public SnapshotCut cutSnapshot(long groupId) {
         EngineThreads.requireNonEngineThread("cutSnapshot");
         lifecycle.requireOpen();
-        return SnapshotExport.cut(engine, requests, groupId);
+        return exports.cut(groupId);
     }
 
     @Override

@@ -1,7 +1,7 @@
 package io.flotilla.host;
 
 import io.flotilla.FlotillaException;
-import io.flotilla.engine.Engine;
+import io.flotilla.engine.HostNetwork;
 import io.flotilla.host.calls.CallPacer;
 import io.flotilla.host.calls.RequestIntake;
 import io.flotilla.host.calls.UnfinishedCalls;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * state is copied. The calls for a group start in their order, and none waits for another to end. Thread safe.
  */
 final class PacedChanges {
-    private final Engine engine;
+    private final HostNetwork network;
     private final RequestIntake requests;
     private final CallPacer additions;
     private final CallPacer others;
@@ -34,8 +34,8 @@ final class PacedChanges {
 
     private final UnfinishedCalls unfinished = new UnfinishedCalls();
 
-    PacedChanges(Engine engine, RequestIntake requests) {
-        this.engine = engine;
+    PacedChanges(HostNetwork network, RequestIntake requests) {
+        this.network = network;
         this.requests = requests;
         this.additions = new CallPacer(requests, "additions of members", CallPacer.GROUP_SLOT);
         this.others = new CallPacer(requests, "changes of groups", CallPacer.GROUP_SLOT);
@@ -62,7 +62,7 @@ final class PacedChanges {
         CompletableFuture<Membership> result = call.exceptionally(cause -> {
             FlotillaException failure = Futures.toFlotillaException(cause);
             String hosts = failure instanceof FlotillaException.DeadlineExceeded
-                    ? UnconnectedHosts.describe(engine, requestedHosts(edit))
+                    ? UnconnectedHosts.describe(network, requestedHosts(edit))
                     : "";
             throw hosts.isEmpty()
                     ? failure
@@ -134,7 +134,7 @@ final class PacedChanges {
         List<String> hosts = requestedHosts(edit);
         return !hosts.isEmpty()
                 && !requests.isLeaderless(groupId)
-                && UnconnectedHosts.describe(engine, hosts).isEmpty();
+                && UnconnectedHosts.describe(network, hosts).isEmpty();
     }
 
     private static List<String> requestedHosts(MembershipEdit edit) {

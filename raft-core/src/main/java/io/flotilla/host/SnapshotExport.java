@@ -6,7 +6,7 @@ import io.flotilla.SnapshotCut;
 import io.flotilla.SnapshotInfo;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.config.Limits;
-import io.flotilla.engine.Engine;
+import io.flotilla.engine.runtime.HostThreads;
 import io.flotilla.host.calls.RequestIntake;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.ReadRequest;
@@ -28,17 +28,15 @@ import java.util.concurrent.CompletableFuture;
 import org.agrona.CloseHelper;
 
 /** Copies snapshots out of a host's storage. */
-public final class SnapshotExport {
+record SnapshotExport(HostThreads threads, SnapshotStorage storage, RequestIntake requests) {
     private static final int PART_BYTES = 1 << 20;
 
     /** An export waits this many election timeouts for a quorum, which is enough for two elections. */
     private static final int QUORUM_TIMEOUTS = 5;
 
-    private SnapshotExport() {}
-
     /** Copies what {@link #open} returns to a file, which is unchanged after a failure. Blocks. */
-    public static SnapshotInfo export(Engine engine, RequestIntake requests, long groupId, Path target) {
-        try (OpenSnapshot snapshot = open(engine, requests, groupId)) {
+    SnapshotInfo export(long groupId, Path target) {
+        try (OpenSnapshot snapshot = open(groupId)) {
             DiskSpace.requireAll(
                     Collections.singletonMap(target, snapshot.info().bytes()));
             try (NewFile copy = FileSnapshotStorage.newFile(target)) {
@@ -54,17 +52,17 @@ public final class SnapshotExport {
     }
 
     /** Brings the replica up to date if a quorum is reachable, takes a snapshot and verifies it. Blocks. */
-    public static OpenSnapshot open(Engine engine, RequestIntake requests, long groupId) {
+    OpenSnapshot open(long groupId) {
         requests.requireFullReplica(groupId);
-        boolean linearizable = catchUp(engine, requests, groupId);
-        ReplicaHandle handle = beginExport(requests, groupId);
+        boolean linearizable = catchUp(groupId);
+        ReplicaHandle handle = beginExport(groupId);
         try {
             for (int attempt = 1; ; attempt++) {
                 // A repeated request finds the damage that the verification has met, and takes a new snapshot.
                 Duration timeout = Limits.MAX_TIMEOUT;
-                engine.await(requests.submit(new SnapshotRequest(groupId, timeout.toNanos(), false)), timeout);
+                threads.await(requests.submit(new SnapshotRequest(groupId, timeout.toNanos(), false)), timeout);
                 try {
-                    return openNewest(engine.snapshots(), requests.requireMember(groupId), linearizable);
+                    return openNewest(requests.requireMember(groupId), linearizable);
                 } catch (IOException e) {
                     if (attempt == 2
                             || !(e instanceof CorruptSnapshotException || e instanceof FileNotFoundException)) {
@@ -79,22 +77,22 @@ public final class SnapshotExport {
     }
 
     /** Brings the replica up to date, and returns once its state is captured. Blocks. */
-    public static SnapshotCut cut(Engine engine, RequestIntake requests, long groupId) {
+    SnapshotCut cut(long groupId) {
         requests.requireFullReplica(groupId);
-        if (!catchUp(engine, requests, groupId)) {
+        if (!catchUp(groupId)) {
             throw new FlotillaException.NoLeader(groupId);
         }
-        ReplicaHandle handle = beginExport(requests, groupId);
+        ReplicaHandle handle = beginExport(groupId);
         CompletableFuture<Boolean> captured = new CompletableFuture<>();
         Cut cut = new Cut(
-                engine,
+                threads,
                 CompletableFuture.completedFuture(groupId)
                         .thenCompose(group -> requests.submit(
                                 new SnapshotRequest(group, Limits.MAX_TIMEOUT.toNanos(), false, captured)))
-                        .thenApply(saved -> openSaved(engine.snapshots(), handle, saved))
+                        .thenApply(saved -> openSaved(handle, saved))
                         .whenComplete((opened, failure) -> handle.endExport()));
         try {
-            engine.await(CompletableFuture.anyOf(captured, cut.saved), Limits.MAX_TIMEOUT);
+            threads.await(CompletableFuture.anyOf(captured, cut.saved), Limits.MAX_TIMEOUT);
         } catch (RuntimeException e) {
             cut.close();
             throw e;
@@ -102,7 +100,7 @@ public final class SnapshotExport {
         return cut;
     }
 
-    private static ReplicaHandle beginExport(RequestIntake requests, long groupId) {
+    private ReplicaHandle beginExport(long groupId) {
         ReplicaHandle handle = requests.requireMember(groupId);
         if (handle.isStuck()
                 || (handle.machine().appliedIndex() == 0 && !handle.status().hasFailed())) {
@@ -114,7 +112,7 @@ public final class SnapshotExport {
     }
 
     /** Opens exactly this snapshot, so that no later one replaces it. It reads nothing. */
-    private static Opened openSaved(SnapshotStorage storage, ReplicaHandle handle, SnapshotInfo saved) {
+    private Opened openSaved(ReplicaHandle handle, SnapshotInfo saved) {
         SnapshotRecord record = handle.snapshot();
         try {
             if (record == null || record.index() != saved.index()) {
@@ -129,14 +127,14 @@ public final class SnapshotExport {
     }
 
     /** Returns whether the replica has applied all acknowledged writes. Waits for as long as it is catching up. */
-    private static boolean catchUp(Engine engine, RequestIntake requests, long groupId) {
+    private boolean catchUp(long groupId) {
         while (true) {
             ReplicaHandle before = requests.requireMember(groupId);
             long progress = before.machine().appliedIndex() + before.fetchedBytes();
             Duration timeout =
                     Duration.ofMillis((long) QUORUM_TIMEOUTS * before.config().electionTimeoutMs());
             try {
-                engine.await(
+                threads.await(
                         requests.submit(new ReadRequest(groupId, ReadRequest.BARRIER, Request.timeoutNs(timeout))),
                         Limits.MAX_TIMEOUT);
                 return true;
@@ -155,8 +153,7 @@ public final class SnapshotExport {
     }
 
     /** Opens the newest snapshot of a replica, which must have one. Throws if it is damaged. Blocks. */
-    private static OpenSnapshot openNewest(SnapshotStorage storage, ReplicaHandle handle, boolean linearizable)
-            throws IOException {
+    private OpenSnapshot openNewest(ReplicaHandle handle, boolean linearizable) throws IOException {
         SnapshotRecord record = handle.snapshot();
         while (record != null) {
             try {
@@ -182,10 +179,10 @@ public final class SnapshotExport {
     }
 
     /** The snapshot has just been read for its checksums, and the caller's copy is checked against those. */
-    private record Cut(Engine engine, CompletableFuture<Opened> saved) implements SnapshotCut {
+    private record Cut(HostThreads threads, CompletableFuture<Opened> saved) implements SnapshotCut {
         @Override
         public OpenSnapshot open() {
-            return engine.await(saved.copy(), Limits.MAX_TIMEOUT);
+            return threads.await(saved.copy(), Limits.MAX_TIMEOUT);
         }
 
         @Override

@@ -1,6 +1,6 @@
 package io.flotilla.host;
 
-import io.flotilla.engine.Engine;
+import io.flotilla.engine.HostNetwork;
 import io.flotilla.spi.Transport;
 import java.util.List;
 import java.util.Map;
@@ -10,13 +10,13 @@ final class UnconnectedHosts {
     private UnconnectedHosts() {}
 
     /** Empty if all are connected; otherwise a text that begins with "; ". */
-    static String describe(Engine engine, List<String> hosts) {
+    static String describe(HostNetwork network, List<String> hosts) {
         Map<String, Transport.ConnectionInfo> connections =
-                engine.links().transport().connections();
+                network.links().transport().connections();
         StringBuilder text = new StringBuilder();
         for (String host : hosts) {
             Transport.ConnectionInfo connection = connections.get(host);
-            if (!engine.incarnations().isOwn(host) && (connection == null || !connection.connected())) {
+            if (!network.incarnations().isOwn(host) && (connection == null || !connection.connected())) {
                 text.append("; host " + host + " is not connected ("
                         + (connection == null ? "this host knows no address of it" : connection.lastProblem())
                         + "), so check its id and its address");

@@ -79,7 +79,8 @@ final class ApplyFeed {
         this.machine = machine;
         this.services = services;
         this.applied = machine.appliedIndex();
-        this.versions = RequiredVersions.of(raft, replica.handle(), services, services.hostId());
+        this.versions = RequiredVersions.of(
+                raft, replica.handle(), services.peers(), services.host().hostId());
         this.leaderEvents = machine.isLeaderAware() ? new LeaderEvents(raft) : null;
     }
 
@@ -89,7 +90,8 @@ final class ApplyFeed {
 
     /** Called when the log's memberships have changed, which is before any of their entries is durable. */
     void onMemberships() {
-        versions = RequiredVersions.of(raft, replica.handle(), services, services.hostId());
+        versions = RequiredVersions.of(
+                raft, replica.handle(), services.peers(), services.host().hostId());
     }
 
     /** The newest application version of the log if the entries up to {@code index} need a newer build; otherwise 0. */
@@ -354,7 +356,8 @@ final class ApplyFeed {
         }
         replica.takeBatches(low, high, task.batches);
         for (int i = 0; i < task.batches.size(); i++) {
-            services.metrics()
+            services.host()
+                    .metrics()
                     .recordSince(
                             HostMetrics.Sample.REPLICATION_NS,
                             task.batches.get(i).measuredNs());
@@ -403,7 +406,8 @@ final class ApplyFeed {
         } else if (done.syncOnly) {
             if (done.checkpoint != null && replica.failure() == null) {
                 // Write the session checkpoint before any compaction that this sync allows.
-                services.recordSessions(replica.handle(), done.checkpoint);
+                replica.handle().publishSessions(done.checkpoint);
+                services.save(replica.groupId(), done.checkpoint);
             }
             if (done.syncedIndex > 0 && replica.failure() == null) {
                 replica.snapshots().recordRetainedLog(done.checkpoint != null);

@@ -76,10 +76,10 @@ public final class ApplyTask implements ReplicaMachine.Results {
 
     ApplyTask(Replica replica, ReplicaMachine machine, ReplicaServices services) {
         this.services = services;
-        this.metrics = services.metrics();
+        this.metrics = services.host().metrics();
         this.replica = replica;
         this.machine = machine;
-        this.completions = services.completions();
+        this.completions = services.host().completions();
     }
 
     public Replica replica() {
@@ -141,7 +141,7 @@ public final class ApplyTask implements ReplicaMachine.Results {
                 machine.apply(
                         run == null
                                 ? decompressedBlocks()
-                                : run.join(new RunReader(services.store(), replica.key(), blocks), high),
+                                : run.join(new RunReader(services.host().store(), replica.key(), blocks), high),
                         low,
                         high,
                         batches.isEmpty() ? null : this);

@@ -166,7 +166,7 @@ public final class GroupClock {
                 grace.count(),
                 grace.endMs());
         state.setClockRecord(record);
-        services.recordClock(record);
+        services.save(record.groupId(), record);
     }
 
     /** When this replica first applied its last command, as if it had not been stopped since. */
@@ -238,10 +238,11 @@ public final class GroupClock {
         }
         featureCheckNs = protocolNowNs;
         Membership membership = raft.membership();
-        FlotillaException refusal = FeatureChange.unsupportedError(groupId(), membership, GroupFeatures.TIME, services);
+        FlotillaException refusal =
+                FeatureChange.unsupportedError(groupId(), membership, GroupFeatures.TIME, services.peers());
         unsupported = refusal == null ? null : refusal.getMessage();
         if (refusal == null) {
-            FeatureChange.tryRecord(GroupFeatures.TIME, raft, services, protocolNowNs);
+            FeatureChange.tryRecord(GroupFeatures.TIME, raft, services.peers(), protocolNowNs);
         }
     }
 
@@ -405,7 +406,7 @@ public final class GroupClock {
                 EntryKind.TIMER,
                 NO_PAYLOAD,
                 PROPOSAL_TIMEOUT_NS,
-                services.metrics().now());
+                services.host().metrics().now());
         return proposed;
     }
 

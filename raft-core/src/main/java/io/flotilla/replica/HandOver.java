@@ -108,11 +108,14 @@ public final class HandOver {
      * leader that should hand over anyway does not.
      */
     boolean pauseCalls() {
-        return services.leaderCalls().pause(replica.groupId(), replica.electionTimeoutNs() + CALL_PAUSE_MARGIN_NS)
+        return services.host()
+                        .leaderCalls()
+                        .get()
+                        .pause(replica.groupId(), replica.electionTimeoutNs() + CALL_PAUSE_MARGIN_NS)
                 && !replica.lag.cannotServe()
                 && !replica.handle().isDamaged()
                 && !replica.isStateDiskFull()
-                && !services.isSlow(services.hostId());
+                && !services.peers().isSlow(services.host().hostId());
     }
 
     private void start(Cause why, Function<List<String>, String> chooser, BooleanSupplier mustWait, long nowNs) {
@@ -139,19 +142,19 @@ public final class HandOver {
     }
 
     /** See {@link Replica#successors}. */
-    static List<Long> successors(Replica leader, ReplicaServices peers, boolean mustLeave, long nowNs) {
+    static List<Long> successors(Replica leader, ReplicaServices services, boolean mustLeave, long nowNs) {
         Serving serving = leader.raft().serving();
         List<Long> all = serving.voters(nowNs).stream()
-                .filter(voter -> peers.acceptsLeaders(leader.hostOf(voter)))
+                .filter(voter -> services.peers().acceptsLeaders(leader.hostOf(voter)))
                 .toList();
         List<Long> sound = all.stream()
-                .filter(voter -> !serving.isDamaged(voter) && !hasFullDisk(leader, peers, voter))
+                .filter(voter -> !serving.isDamaged(voter) && !hasFullDisk(leader, services, voter))
                 .toList();
         return sound.isEmpty() && mustLeave ? all : sound;
     }
 
-    private static boolean hasFullDisk(Replica leader, ReplicaServices peers, long voter) {
-        DiskReports.Report disk = peers.diskReports().of(leader.hostOf(voter));
+    private static boolean hasFullDisk(Replica leader, ReplicaServices services, long voter) {
+        DiskReports.Report disk = services.host().diskSpace().reports().of(leader.hostOf(voter));
         return disk != null && disk.isBelowFloor() && leader.handle().machine().home() != null;
     }
 
@@ -227,7 +230,7 @@ public final class HandOver {
             return false;
         }
         // If TimeoutNow was sent, the link has delivered the log, and another transfer is quicker than an election.
-        boolean urgent = services.isSlow(services.hostId())
+        boolean urgent = services.peers().isSlow(services.host().hostId())
                 ? why == Cause.DRAIN || why == Cause.BETTER_VOTER
                 : why == Cause.DRAIN && !raft.hasSentTimeoutNow();
         if (!urgent || raft.role() != RoleKind.LEADER || raft.isTransferring()) {
@@ -244,7 +247,7 @@ public final class HandOver {
      * its link may keep delaying the responses that would show one. A new leader has yet to hear from its voters.
      */
     void onRefused(long nowNs) {
-        if (services.isSlow(services.hostId())
+        if (services.peers().isSlow(services.host().hostId())
                 && !raft.isTransferring()
                 && raft.hasCommittedInTerm()
                 && replica.successors(nowNs).isEmpty()) {
@@ -277,9 +280,9 @@ public final class HandOver {
     private boolean canOthersElect(long candidate, long nowNs) {
         String host = replica.hostOf(candidate);
         // A host with a blocked store cannot persist a vote, and a draining one may stop before it is asked.
-        LongPredicate reaches = voter -> services.isHeard(replica.hostOf(voter))
-                && services.acceptsLeaders(replica.hostOf(voter))
-                && !services.isLinkDown(replica.hostOf(voter), host);
+        LongPredicate reaches = voter -> services.peers().isHeard(replica.hostOf(voter))
+                && services.peers().acceptsLeaders(replica.hostOf(voter))
+                && !services.peers().isLinkDown(replica.hostOf(voter), host);
         return raft.serving().canOthersElect(candidate, reaches, nowNs);
     }
 
@@ -313,9 +316,9 @@ public final class HandOver {
     private List<Long> best(List<Long> successors) {
         List<Long> recent = recentTargets();
         List<Long> untried = cheapest(successors, recent::indexOf);
-        List<Long> connected = cheapest(untried, voter -> countLinks(voter, services::isLinkDown));
-        List<Long> fast = cheapest(connected, voter -> services.isSlow(replica.hostOf(voter)) ? 1 : 0);
-        return cheapest(fast, voter -> countLinks(voter, services::isLinkBad));
+        List<Long> connected = cheapest(untried, voter -> countLinks(voter, services.peers()::isLinkDown));
+        List<Long> fast = cheapest(connected, voter -> services.peers().isSlow(replica.hostOf(voter)) ? 1 : 0);
+        return cheapest(fast, voter -> countLinks(voter, services.peers()::isLinkBad));
     }
 
     private int countLinks(long voter, BiPredicate<String, String> counts) {

@@ -80,7 +80,7 @@ final class LagMonitor {
             onLeaderCommit(append.term(), append.commit());
         } else if (!lag.knowsCommit()
                 && message instanceof Message.Heartbeat heartbeat
-                && !services.exchangesLagWith(replica.hostOf(heartbeat.from()))) {
+                && !services.peers().exchangesLagWith(replica.hostOf(heartbeat.from()))) {
             // This index is capped at the match index, but an older leader of an idle group sends no other.
             onLeaderCommit(heartbeat.term(), heartbeat.commit());
         }
@@ -219,7 +219,7 @@ final class LagMonitor {
     private void publishState() {
         long lastedNs = lagNs == 0 ? 0 : services.nowNs() - laggingSinceNs;
         if (lastedNs >= LASTING_NS / 2) {
-            services.onLastingLag();
+            services.peers().onLastingLag();
         }
         ServingState before = state;
         boolean keepsUp = raft.serving().keepsUp(lagNs, leads() ? lagNs : leaderLagNs);
@@ -247,7 +247,7 @@ final class LagMonitor {
         reportedLag = false;
         for (long member : raft.membership().members().keySet()) {
             if ((stuck || raft.serving().hasReportedLag(member))
-                    && !services.exchangesLagWith(replica.hostOf(member))) {
+                    && !services.peers().exchangesLagWith(replica.hostOf(member))) {
                 // An older release reports nothing, so only its log counts. It may have replaced a newer one.
                 raft.serving().setLag(member, 0);
                 handOverIfDue(member, protocolNowNs);
@@ -290,7 +290,7 @@ final class LagMonitor {
         }
         reportedLag = leads() ? reportedLag : reportedNs() > 0;
         String host = replica.hostOf(to);
-        if (!host.isEmpty() && services.exchangesLagWith(host)) {
+        if (!host.isEmpty() && services.peers().exchangesLagWith(host)) {
             services.send(
                     host,
                     new LagReport(

@@ -18,28 +18,28 @@ final class LargeCommandGate {
      * @return false if all proposals must wait, which keeps their order. They could not commit before the awaited entry
      *     anyway
      */
-    static boolean admit(Replica leader, Collection<Proposal> waiting, ReplicaServices services, long nowNs) {
-        RaftNode raft = leader.raft();
+    static boolean admit(
+            RaftNode raft, Collection<Proposal> waiting, PeerStatus peers, Responder responder, long nowNs) {
         if (isOpen(raft) || waiting.isEmpty()) {
             return true;
         }
         FlotillaException refusal = FeatureChange.unsupportedError(
-                leader.groupId(), raft.membership(), GroupFeatures.LARGE_COMMANDS, services);
+                raft.key().groupId(), raft.membership(), GroupFeatures.LARGE_COMMANDS, peers);
         if (refusal == null) {
-            FeatureChange.tryRecord(GroupFeatures.LARGE_COMMANDS, raft, services, nowNs);
+            FeatureChange.tryRecord(GroupFeatures.LARGE_COMMANDS, raft, peers, nowNs);
             if (isOpen(raft)) {
                 return true;
             }
             if (!raft.canPropose() || !raft.hasCommittedInTerm() || raft.membershipIndex() > raft.commitIndex()) {
                 return waiting.stream().noneMatch(Proposal::isLarge);
             }
-            refusal = new FlotillaException.Busy("group " + leader.groupId()
+            refusal = new FlotillaException.Busy("group " + raft.key().groupId()
                     + " cannot take its first large command during a membership change; retry when that has ended");
         }
         List<Proposal> refused = new ArrayList<>(0);
         waiting.removeIf(proposal -> proposal.isLarge() && refused.add(proposal));
         for (Proposal proposal : refused) {
-            services.fail(proposal, refusal);
+            responder.fail(proposal, refusal);
         }
         return true;
     }

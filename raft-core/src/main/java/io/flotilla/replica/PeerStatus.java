@@ -50,4 +50,7 @@ public interface PeerStatus {
 
     /** Whether the host was draining a moment ago, and has been silent for a third of an election timeout. */
     boolean hasShutDown(String hostId);
+
+    /** Called repeatedly while a replica's state machine has been behind for several seconds. Peers are told. */
+    void onLastingLag();
 }

@@ -96,7 +96,7 @@ final class PendingChange {
         Membership current = committed.membership();
         // Read before the stores, because an acceptance sets the new store first.
         String refused = hasStarted() ? null : findRefusedHost(current);
-        KnownStores stores = services.stores(raft, raft.membership());
+        KnownStores stores = services.peers().stores(raft, raft.membership());
         SortedMap<String, MemberSpec> target = edit.targetOf(current);
         long expected =
                 edit instanceof MembershipEdit.Replace replace ? replace.expectedIndex() : MembershipEdit.ANY_INDEX;
@@ -145,7 +145,7 @@ final class PendingChange {
     /** A member that the edit asks for, and whose host is refused. Its replica is lost, but seems to be intact. */
     private @Nullable String findRefusedHost(Membership current) {
         return current.members().values().stream()
-                .filter(member -> edit.concerns(member) && services.isStoreRefused(member.hostId()))
+                .filter(member -> edit.concerns(member) && services.peers().isStoreRefused(member.hostId()))
                 .map(Member::hostId)
                 .filter(host -> edit.targetOf(current).containsKey(host))
                 .findFirst()
@@ -189,7 +189,7 @@ final class PendingChange {
             return false;
         }
         boolean leads = raft.role() == RoleKind.LEADER;
-        boolean checksIndex = leads || !services.lacksFeature(leaderHost, Handshake.EXPECTED_MEMBERSHIP);
+        boolean checksIndex = leads || !services.peers().lacksFeature(leaderHost, Handshake.EXPECTED_MEMBERSHIP);
         if (conditional && !checksIndex) {
             return fail(new FlotillaException.Unsupported("the leader's host " + leaderHost
                     + " runs a release without conditional membership changes; upgrade it first"));
@@ -199,14 +199,14 @@ final class PendingChange {
                 && target.values().stream().anyMatch(spec -> spec.role() == MemberRole.WITNESS)) {
             // The entry that adds the first witness also records the feature.
             FlotillaException refusal = leads
-                    ? FeatureChange.unsupportedError(request.groupId(), base, GroupFeatures.WITNESSES, services)
+                    ? FeatureChange.unsupportedError(request.groupId(), base, GroupFeatures.WITNESSES, services.peers())
                     : new FlotillaException.LeadershipLost(
                             Outcome.UNKNOWN, replica.key() + " lost its leadership; try again");
             if (refusal != null) {
                 return fail(refusal);
             }
             base = base.withFeatures(new GroupFeatures(
-                    FeatureChange.commonFeatures(base, services),
+                    FeatureChange.commonFeatures(base, services.peers()),
                     base.features().leaseMs(),
                     false,
                     base.features().compression(),
@@ -222,7 +222,7 @@ final class PendingChange {
         sentNs = nowNs;
         if (leads) {
             replica.recordTime(nowNs); // a new member counts time from when it applies the last timestamp
-            raft.step(new LocalInput.Reconfigure(target, services.stores(raft, base), base.features()), nowNs);
+            raft.step(new LocalInput.Reconfigure(target, services.peers().stores(raft, base), base.features()), nowNs);
         } else {
             long index = checksIndex ? committed.index() : MembershipEdit.ANY_INDEX;
             services.send(
@@ -235,12 +235,12 @@ final class PendingChange {
     private @Nullable FlotillaException refusal(Membership base, SortedMap<String, MemberSpec> target) {
         for (String host : target.keySet()) {
             if (!base.hasHost(host)
-                    && services.lacksFeature(host, base.features().supported())) {
+                    && services.peers().lacksFeature(host, base.features().supported())) {
                 return new FlotillaException.Unsupported(
                         "host " + host + " runs a release without the features that group " + request.groupId()
                                 + " uses; upgrade it first");
             }
-            long features = services.featuresOf(host);
+            long features = services.peers().featuresOf(host);
             int required = base.features().applicationVersion();
             if (!base.hasHost(host)
                     && features != 0
@@ -251,10 +251,10 @@ final class PendingChange {
                                 + ", but group " + request.groupId() + " requires " + required + "; upgrade it first");
             }
         }
-        String older = services.olderHost(target.keySet());
+        String older = services.peers().olderHost(target.keySet());
         String problem = older != null
                 ? "host " + older + " runs a release that does not support this change; upgrade it first"
-                : MembershipTargets.problem(base, target, services.stores(raft, base));
+                : MembershipTargets.problem(base, target, services.peers().stores(raft, base));
         return problem == null ? null : MembershipTargets.invalid(request.groupId(), problem);
     }
 
@@ -269,11 +269,11 @@ final class PendingChange {
             // A learner never receives the entry that removes it.
             SortedMap<String, MemberSpec> target = edit.targetOf(last);
             return MembershipTargets.problem(target) == null
-                    && answer(RaftNode.outcomeOf(last, target, services.stores(raft, raft.membership())));
+                    && answer(RaftNode.outcomeOf(last, target, services.peers().stores(raft, raft.membership())));
         }
         return hasStarted()
                 && !last.contains(replica.key().replicaId())
-                && isIncluded(last, services.stores(raft, raft.membership()))
+                && isIncluded(last, services.peers().stores(raft, raft.membership()))
                 && answer(last);
     }
 
@@ -285,7 +285,7 @@ final class PendingChange {
         return new FlotillaException.DeadlineExceeded(
                 hasStarted() ? Outcome.UNKNOWN : Outcome.NOT_APPLIED,
                 replica.key() + " the membership change timed out: " + waitingFor(raft.membership())
-                        + RequiredVersions.describeOldMembers(raft, services));
+                        + RequiredVersions.describeOldMembers(raft, services.peers()));
     }
 
     private String waitingFor(Membership current) {

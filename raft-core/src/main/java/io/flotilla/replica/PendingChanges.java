@@ -120,7 +120,7 @@ final class PendingChanges {
                     earlierChangeWaits |= !call.change.isAccepted();
                 }
             } else if (call.request instanceof FeatureRequest feature) {
-                if (current && FeatureChange.advance(feature, replica.raft(), services, services, nowNs)) {
+                if (current && FeatureChange.advance(feature, replica.raft(), services.peers(), services, nowNs)) {
                     all.remove();
                 }
             } else if (current && call.request instanceof MembershipRequest read) {

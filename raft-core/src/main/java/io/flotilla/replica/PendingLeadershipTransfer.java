@@ -54,7 +54,7 @@ final class PendingLeadershipTransfer {
                     + replica.key().groupId() + "; voters are "
                     + raft.membership().voters());
         }
-        if (services.isDraining(replica.hostOf(target))) {
+        if (services.peers().isDraining(replica.hostOf(target))) {
             return new FlotillaException.Busy(
                     "host " + replica.hostOf(target) + " is draining and takes no leaderships; choose another voter");
         }
@@ -76,9 +76,9 @@ final class PendingLeadershipTransfer {
         }
         if (request.isOptional()
                 && !request.isUrgent()
-                && services.leaderCalls().hasLongCalls(replica.groupId())) {
+                && services.host().leaderCalls().get().hasLongCalls(replica.groupId())) {
             if (awaitsCalls) {
-                var unused = services.leaderCalls().pause(replica.groupId(), 0); // ends the pause
+                var unused = services.host().leaderCalls().get().pause(replica.groupId(), 0); // ends the pause
             }
             fail(new FlotillaException.Busy(replica.key() + " keeps its leadership, because its calls take long"));
             return false;

@@ -94,7 +94,8 @@ final class PendingRequests {
         feed.setPreparations(preparations);
         this.reads = new PendingReads(firstReadId);
         this.changes = new PendingChanges(replica, reads, services);
-        this.serialLookups = handle.machine().kind() == StateMachineKind.IN_MEMORY && !services.appliesOnStepWorker();
+        this.serialLookups = handle.machine().kind() == StateMachineKind.IN_MEMORY
+                && !services.host().appliesOnStepWorker();
     }
 
     boolean isEmpty() {
@@ -192,9 +193,9 @@ final class PendingRequests {
         if (proposals.tryJoinEarlierAttempt(proposal, raft)) {
             return;
         }
-        if (!services.diskReports().isEmpty() && raft.role() == RoleKind.LEADER) {
-            FlotillaException refusal =
-                    SpaceGate.admit(raft, handle, proposal, services.diskReports(), proposals.appendedBytes());
+        if (!services.host().diskSpace().reports().isEmpty() && raft.role() == RoleKind.LEADER) {
+            FlotillaException refusal = SpaceGate.admit(
+                    raft, handle, proposal, services.host().diskSpace().reports(), proposals.appendedBytes());
             if (refusal != null) {
                 services.fail(proposal, refusal);
                 return;
@@ -220,7 +221,7 @@ final class PendingRequests {
     private void enqueue(Proposal proposal) {
         proposals.waiting().addLast(proposal);
         mayHaveSessionEntries |= proposal.kind() == EntryKind.SESSION;
-        mayHaveLargeCommands |= ProposalBatcher.isCut(proposal, services.maxPartBytes());
+        mayHaveLargeCommands |= ProposalBatcher.isCut(proposal, services.host().maxPartBytes());
         if (proposal instanceof FencedProposal fenced && fenced.term() != fencedTerm) {
             fencedTerm = -1;
         }
@@ -348,7 +349,7 @@ final class PendingRequests {
                 services.fail(timer, new FlotillaException.Busy("the timer entry is postponed"));
             }
             if (mayHaveLargeCommands) {
-                if (!LargeCommandGate.admit(replica, proposals.waiting(), services, nowNs)) {
+                if (!LargeCommandGate.admit(raft, proposals.waiting(), services.peers(), services, nowNs)) {
                     return;
                 }
                 mayHaveLargeCommands = false; // the feature is recorded in this log, or no proposal needs it
@@ -424,7 +425,7 @@ final class PendingRequests {
 
     private void serve(List<ReadRequest> ready) {
         if (!ready.isEmpty()) {
-            lookup(new LookupTask(handle, ready, services.completions()));
+            lookup(new LookupTask(handle, ready, services.host().completions()));
         }
     }
 
@@ -482,9 +483,9 @@ final class PendingRequests {
             return;
         }
         if (proposal instanceof PreparedProposal prepared
-                && !services.diskReports().isEmpty()) {
+                && !services.host().diskSpace().reports().isEmpty()) {
             int growth = prepared.commandLength() - prepared.original().commandLength();
-            SpaceGate.countPrepared(raft, services.diskReports(), Math.max(0, growth));
+            SpaceGate.countPrepared(raft, services.host().diskSpace().reports(), Math.max(0, growth));
         }
         enqueue(proposal);
     }

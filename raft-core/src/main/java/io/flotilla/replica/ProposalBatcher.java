@@ -64,8 +64,8 @@ public final class ProposalBatcher {
                 return false;
             }
         }
-        Measurements metrics = services.metrics();
-        int maxPartBytes = LargeCommandGate.isOpen(raft) ? services.maxPartBytes() : Integer.MAX_VALUE;
+        Measurements metrics = services.host().metrics();
+        int maxPartBytes = LargeCommandGate.isOpen(raft) ? services.host().maxPartBytes() : Integer.MAX_VALUE;
         long bytes = 0;
         GroupClock running = clock != null && clock.isRunning() ? clock : null;
         int overhead = EntryBlock.ENTRY_HEADER_LENGTH + (running == null ? 0 : Long.BYTES);
@@ -119,7 +119,7 @@ public final class ProposalBatcher {
         Proposal proposal = pending.waiting().removeFirst();
         byte[] payload = proposal.payload();
         long timeMs = clock == null ? -1 : clock.nowMs();
-        int partBytes = Math.min(services.maxPartBytes(), Math.max(MIN_PART_BYTES, raft.blockBytes()));
+        int partBytes = Math.min(services.host().maxPartBytes(), Math.max(MIN_PART_BYTES, raft.blockBytes()));
         List<EntryBlock> run = new LargeCommand.Whole(
                         proposal.kind(), payload, payload.length - proposal.commandLength(), timeMs)
                 .cut(partBytes, raft.lastIndex() + 1, raft.term(), groupUid);
@@ -129,7 +129,10 @@ public final class ProposalBatcher {
         }
         batched.clear();
         batched.add(proposal);
-        onAppended(finishBatch(tailIndex, raft.term(), nowNs), pending, services.metrics());
+        onAppended(
+                finishBatch(tailIndex, raft.term(), nowNs),
+                pending,
+                services.host().metrics());
         for (EntryBlock block : run) {
             raft.step(new LocalInput.Propose(compressIfEnabled(block, raft, groupUid)), nowNs);
         }

@@ -3,6 +3,7 @@ package io.flotilla.replica;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.Handshake;
+import io.flotilla.codec.StoredRecord;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Message;
@@ -99,12 +100,12 @@ public final class Replica extends Scheduled {
         this.raft = raft;
         this.services = services;
         this.hosts = MemberHosts.of(raft.membership());
-        raft.setPeers(new MemberPeers(this, services));
+        raft.setPeers(services.linksOf(this));
         this.batcher = batcher;
         this.lastReadId = firstReadId;
         this.feed = new ApplyFeed(this, raft, handle.machine(), services);
         this.clock = GroupClock.of(this, services);
-        this.space = SpacePause.of(raft, handle, services.diskSpace());
+        this.space = SpacePause.of(raft, handle, services.host().diskSpace());
         this.snapshots = new Snapshots(this, raft, feed, services, handle.awaitsUpgrade() ? null : logSize);
         this.status = new StatusPublisher(this, raft, handle, services);
         this.lag = new LagMonitor(this, services);
@@ -163,7 +164,8 @@ public final class Replica extends Scheduled {
 
     /** The highest application version that this host can apply. */
     public int applicationVersion() {
-        return Handshake.applicationVersion(services.featuresOf(services.hostId()));
+        return Handshake.applicationVersion(
+                services.peers().featuresOf(services.host().hostId()));
     }
 
     /** Null unless the replica {@link #isInstalling}. */
@@ -198,7 +200,7 @@ public final class Replica extends Scheduled {
     /** The host of a replica of this group; empty if it is unknown. */
     public String hostOf(long replicaId) {
         // The membership omits this replica if the membership is from an older snapshot or removes this replica.
-        return replicaId == this.replicaId ? services.hostId() : hosts.hostOf(replicaId);
+        return replicaId == this.replicaId ? services.host().hostId() : hosts.hostOf(replicaId);
     }
 
     /** The leader's host; empty if no leader is known, or the membership has removed the known leader. */
@@ -521,7 +523,7 @@ public final class Replica extends Scheduled {
         }
         if (update.memberships != null) {
             hosts = MemberHosts.of(update.memberships).withNonMembersOf(hosts);
-            services.recordMemberships(key.groupId(), groupUid, update.memberships);
+            services.save(groupId, new StoredRecord.MembershipsRecord(groupId, groupUid, update.memberships));
             feed.onMemberships();
             if (handle.awaitsUpgrade() && handle.machine().isAbsent() && feed.missingVersion(Long.MAX_VALUE) == 0) {
                 handle.publishOpenable();
@@ -533,7 +535,7 @@ public final class Replica extends Scheduled {
         if (update.write != null) {
             services.save(update.write);
             if (waitingLog != null) {
-                waitingLog.add(update.write.blocks(), services);
+                waitingLog.add(update.write.blocks(), services.snapshots());
             }
         }
         for (int i = 0; i < update.ranges.size(); i++) {
@@ -549,7 +551,7 @@ public final class Replica extends Scheduled {
             offers().offer(update.snapshotsWanted.get(i), iterationNs);
         }
         if (update.snapshotOffer != null) {
-            services.fetch(this, update.snapshotOffer, hostOf(update.snapshotOffer.from()));
+            services.snapshots().fetch(this, update.snapshotOffer, hostOf(update.snapshotOffer.from()));
         }
         if (update.leftByRepair) {
             fail(
@@ -700,7 +702,7 @@ public final class Replica extends Scheduled {
         if (protocol == null) {
             return behind;
         }
-        protocol += RequiredVersions.describeOldMembers(raft, services);
+        protocol += RequiredVersions.describeOldMembers(raft, services.peers());
         return behind == null ? protocol : protocol + "; " + behind;
     }
 

@@ -114,7 +114,7 @@ public final class SnapshotOffers {
         Member member = raft.membership().members().get(memberId);
         SnapshotRecord newest = snapshots.readableSnapshot();
         long index = newest != null && isFollowedByLog(newest.index()) ? newest.index() : raft.commitIndex();
-        return member != null && RequiredVersions.isTooOld(raft, services, member, index);
+        return member != null && RequiredVersions.isTooOld(raft, services.peers(), member, index);
     }
 
     private boolean mustChangeSupplier(SnapshotTransfer transfer, @Nullable SnapshotRecord own, long protocolNowNs) {
@@ -132,7 +132,7 @@ public final class SnapshotOffers {
             return true;
         } else if (snapshots.waitsForQuota()) {
             supplier.onAvailable(SnapshotSupplier.LEADER, nowNs); // the member is busy with this host's other groups
-        } else if (transfer.isStalled() && services.outgoingSlots().isFull(nowNs)) {
+        } else if (transfer.isStalled() && services.snapshots().outgoingSlots().isFull(nowNs)) {
             supplier.onLeaderBusy();
         }
         // A save may write nothing for a while. A group without a quorum does not wait that long.
@@ -301,7 +301,7 @@ public final class SnapshotOffers {
                 report.term(),
                 report.length(),
                 report.checksum());
-        services.fetch(replica, offer, report.hostId());
+        services.snapshots().fetch(replica, offer, report.hostId());
     }
 
     private boolean isFromLeader(String fromHost) {
@@ -347,8 +347,10 @@ public final class SnapshotOffers {
 
     private List<String> reachableCopies() {
         return raft.membership().voters().values().stream()
-                .filter(host -> !host.equals(services.hostId())
-                        && (host.equals(replica.leaderHost()) || !services.isLinkDown(host, services.hostId())))
+                .filter(host -> !host.equals(services.host().hostId())
+                        && (host.equals(replica.leaderHost())
+                                || !services.peers()
+                                        .isLinkDown(host, services.host().hostId())))
                 .toList();
     }
 
@@ -370,7 +372,8 @@ public final class SnapshotOffers {
     }
 
     private boolean leaderHasMemberNotices() {
-        return raft.role() != RoleKind.LEADER && !services.lacksFeature(replica.leaderHost(), Handshake.MEMBER_NOTICES);
+        return raft.role() != RoleKind.LEADER
+                && !services.peers().lacksFeature(replica.leaderHost(), Handshake.MEMBER_NOTICES);
     }
 
     // ---- notices ----------------------------------------------------------------------------------------------------

@@ -104,7 +104,7 @@ public final class Snapshots implements RetainedLog.Owner {
         this.automatic = handle.machine().kind() != StateMachineKind.ON_DISK;
         this.dueEntries = scaled(config.snapshotAfterEntries(), share());
         this.startIndex = feed.appliedIndex();
-        this.retained = new RetainedLog(this, raft, services, services);
+        this.retained = new RetainedLog(this, raft, services.peers(), services.snapshots());
         retained.onStarted(feed.appliedIndex(), applied);
         this.dueBytes = scaled(config.snapshotAfterBytes(), share());
         RetainedLogRecord stored = handle.retainedLog();
@@ -190,8 +190,8 @@ public final class Snapshots implements RetainedLog.Owner {
     /** The replica's outgoing transfers. They are watched until none is left. */
     public OutgoingTransfers transfers() {
         if (transfers == null) {
-            transfers = new OutgoingTransfers(replica, services);
-            services.watchTransfers(replica);
+            transfers = new OutgoingTransfers(replica, services.snapshots());
+            services.snapshots().watchTransfers(replica);
         }
         return transfers;
     }
@@ -273,13 +273,13 @@ public final class Snapshots implements RetainedLog.Owner {
         return wanted
                 && !automatic
                 && !isNeededForQuorum()
-                && !services.transferFiles().admits(replica.groupId(), wantedBy, services.nowNs());
+                && !services.snapshots().transferFiles().admits(replica.groupId(), wantedBy, services.nowNs());
     }
 
     private void saveForMember(SnapshotTask task) {
         task.forMember = true;
         task.peer = wantedBy;
-        services.transferFiles().onSaving(replica.groupId(), wantedBy);
+        services.snapshots().transferFiles().onSaving(replica.groupId(), wantedBy);
         transfers().onSaveProgress(task.header().index());
     }
 
@@ -405,15 +405,17 @@ public final class Snapshots implements RetainedLog.Owner {
             return;
         }
         MembershipEntry membership = index == 0 ? null : raft.membershipAt(index);
-        if (membership == null || handle.machine().isStopping() || !services.tryReserveSnapshotThread(replica)) {
+        if (membership == null
+                || handle.machine().isStopping()
+                || !services.snapshots().tryReserveThread(replica)) {
             return;
         }
         SnapshotTask task = new SnapshotTask(
                 replica,
                 header(index, membership),
-                services.newSnapshotName(replica.key(), index, keepsFile ? "" : transferSuffix()),
+                services.snapshots().newSnapshotName(replica.key(), index, keepsFile ? "" : transferSuffix()),
                 reuses ? last : null,
-                services.newSnapshotSaver(),
+                services.snapshots().newSnapshotSaver(),
                 feed.appliedBytes(),
                 new ArrayList<>(callers));
         callers.clear();
@@ -425,7 +427,7 @@ public final class Snapshots implements RetainedLog.Owner {
             saveForMember(task);
         }
         wanted = false;
-        services.save(task);
+        services.snapshots().begin(task);
     }
 
     /**
@@ -553,7 +555,8 @@ public final class Snapshots implements RetainedLog.Owner {
                 || failure instanceof StorageFullException;
         String cause = expected ? String.valueOf(failure.getMessage()) : failure.toString();
         Throwable traced = expected || faults != null ? null : failure;
-        services.groupLog()
+        services.host()
+                .groupLog()
                 .log(LOG, Level.WARN, replica.groupId(), replica.key() + " snapshot failed: " + cause, traced);
         faults().onFailed(cause, services.nowNs());
         publishFaults();
@@ -595,8 +598,9 @@ public final class Snapshots implements RetainedLog.Owner {
         SkippedEntries skipped = tracked == null ? new SkippedEntries(1) : tracked;
         skipped.discardBefore(raft.firstIndex());
         long[] segments = retained.windowSegments();
-        services.recordRetainedLog(
-                handle, skipped.toRecord(replica.key(), replica.groupUid(), feed.appliedIndex(), segments));
+        RetainedLogRecord record = skipped.toRecord(replica.key(), replica.groupUid(), feed.appliedIndex(), segments);
+        handle.publishRetainedLog(record);
+        services.save(replica.groupId(), record);
     }
 
     /** Gives a new subscription its grace period before the sync covers more entries. */

@@ -5,8 +5,8 @@
  * <p>The package is flat, because many of its classes refer to each other. Its parts are:
  *
  * <ul>
- *   <li>the replica: {@code Replica}, {@code ReplicaHandle}, {@code ReplicaServices}, {@code GroupWork},
- *       {@code Scheduled}, {@code TimerWheel}, {@code SleepState} and {@code SteadyState};
+ *   <li>the replica: {@code Replica}, {@code ReplicaHandle}, {@code ReplicaServices}, {@code HostResources},
+ *       {@code GroupWork}, {@code Scheduled}, {@code TimerWheel}, {@code SleepState} and {@code SteadyState};
  *   <li>requests: {@code PendingRequests}, {@code Callers}, {@code Responder}, {@code Completions} and
  *       {@code TimedOutCommands};
  *   <li>writes: {@code ProposalBatcher}, {@code PendingProposals}, {@code CommandRun}, {@code LargeCommandGate},
@@ -18,8 +18,8 @@
  *       {@code MemberHosts} and {@code MemberPeers};
  *   <li>leadership: {@code HandOver}, {@code PendingLeadershipTransfer}, {@code LagMonitor} and {@code ServingState};
  *   <li>snapshots: {@code Snapshots}, {@code SnapshotServices}, {@code SnapshotTask}, {@code SnapshotFaults},
- *       {@code SnapshotOffers}, {@code SnapshotSupplier}, {@code SnapshotTransfer}, {@code OutgoingTransfers} and
- *       {@code FailedRestore};
+ *       {@code SnapshotOffers}, {@code SnapshotSupplier}, {@code SnapshotTransfer}, {@code OutgoingTransfers},
+ *       {@code SnapshotRunner} and {@code FailedRestore};
  *   <li>compaction: {@code RetainedLog}, {@code RetentionWindow}, {@code CompactionGrace} and {@code WaitingLog};
  *   <li>status: {@code ReplicaPhase}, {@code ReplicaStatus}, {@code StatusPublisher}, {@code PeerStatus} and
  *       {@code MatchIndexes}.

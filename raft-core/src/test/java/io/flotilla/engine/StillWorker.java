@@ -10,11 +10,10 @@ import io.flotilla.engine.log.LogBudget;
 import io.flotilla.engine.log.LogReader;
 import io.flotilla.engine.log.LogWriter;
 import io.flotilla.engine.log.StoreStall;
-import io.flotilla.engine.runtime.BackgroundThreads;
+import io.flotilla.engine.runtime.HostThreads;
 import io.flotilla.engine.runtime.InternalLimits;
-import io.flotilla.engine.runtime.SnapshotThreads;
 import io.flotilla.engine.runtime.StartWatch;
-import io.flotilla.engine.runtime.TaskPool;
+import io.flotilla.engine.runtime.ThreadRunner;
 import io.flotilla.engine.snapshot.SnapshotResources;
 import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.replica.Completions;
@@ -54,7 +53,9 @@ final class StillWorker {
                 event -> {},
                 LogWriter.Companion.NONE,
                 Measurements.OFF);
-        TaskPool pool = new TaskPool("apply", 1, Long.MAX_VALUE, clock);
+        Completions completions = new Completions(Runnable::run);
+        HostThreads threads = new HostThreads(
+                EngineConfig.DEFAULT, SnapshotLimits.DEFAULT, new ThreadRunner(clock, "still"), completions, clock);
         return new EngineContext(
                 EngineConfig.DEFAULT,
                 InternalLimits.PRODUCTION,
@@ -65,12 +66,7 @@ final class StillWorker {
                 new PeerLinks(transport, clock, 1 << 20, 1),
                 writer,
                 new LogReader(new InMemoryDisk().factory().open(Path.of("in-memory")), clock),
-                pool,
-                pool,
-                pool,
-                new SnapshotThreads(1, clock),
-                BackgroundThreads.forHashes(clock),
-                BackgroundThreads.forCleanup(clock),
+                threads,
                 new StartWatch(),
                 new SnapshotResources(
                         SnapshotLimits.DEFAULT,
@@ -78,8 +74,9 @@ final class StillWorker {
                         16 << 20,
                         new HostSnapshots(new SnapshotDisk().open()),
                         Path.of("in-memory"),
+                        threads.files,
                         clock),
-                new Completions(Runnable::run),
+                completions,
                 new StoreStall(1),
                 new RequestMemory(1 << 20, clock),
                 new LogBudget(EngineConfig.DEFAULT, InternalLimits.PRODUCTION, () -> StoreCapacity.UNKNOWN),

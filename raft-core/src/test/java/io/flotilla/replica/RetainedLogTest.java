@@ -164,6 +164,9 @@ class RetainedLogTest {
         boolean down;
 
         @Override
+        public void onLastingLag() {}
+
+        @Override
         public boolean lacksFeature(String hostId, long feature) {
             return old;
         }

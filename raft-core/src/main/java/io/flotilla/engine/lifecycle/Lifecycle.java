@@ -7,9 +7,9 @@ import io.flotilla.config.GroupConfig;
 import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.engine.log.PendingWrites;
 import io.flotilla.engine.routing.RequestRouter;
+import io.flotilla.engine.runtime.HostThreads;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.snapshot.SnapshotInstaller;
-import io.flotilla.engine.snapshot.SnapshotResources;
 import io.flotilla.engine.snapshot.SnapshotScheduler;
 import io.flotilla.engine.snapshot.TransferWatch;
 import io.flotilla.engine.worker.ActiveReplicas;
@@ -73,7 +73,7 @@ public final class Lifecycle {
             InternalLimits limits,
             RandomSource random,
             PeerIncarnations incarnations,
-            SnapshotResources transfers,
+            HostThreads threads,
             GroupEvents events) {}
 
     private final Host host;
@@ -125,7 +125,7 @@ public final class Lifecycle {
         this.observer = observer;
         this.transferWatch = snapshotScheduler.transferWatch();
         this.installs = new SnapshotInstaller(
-                host.transfers(),
+                host.threads(),
                 host.events(),
                 groups,
                 starting,
@@ -137,7 +137,7 @@ public final class Lifecycle {
     }
 
     GroupLog groupLog() {
-        return services.groupLog();
+        return services.host().groupLog();
     }
 
     /** The replica that waits for other initial members; null if the group has none. */
@@ -172,7 +172,7 @@ public final class Lifecycle {
                 && invitation.replicaId() > 0
                 && invitation.leaderId() > 0
                 && invited.add(groupId)
-                && !host.transfers().submitOpening(() -> host.events().onInvited(invitation))) {
+                && !host.threads().runBlocking(() -> host.events().onInvited(invitation))) {
             invited.remove(groupId); // the leader repeats its invitation
         }
     }

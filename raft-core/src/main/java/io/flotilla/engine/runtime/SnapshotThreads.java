@@ -1,7 +1,5 @@
 package io.flotilla.engine.runtime;
 
-import io.flotilla.FlotillaException;
-import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
 import io.flotilla.statemachine.StopSignal;
 import java.util.concurrent.Semaphore;
@@ -29,10 +27,6 @@ public final class SnapshotThreads {
 
     public TaskPool pool() {
         return pool;
-    }
-
-    public void start(AgentRunner by, AgentRunner.FailureListener listener) {
-        pool.start(by, listener);
     }
 
     /**
@@ -76,9 +70,5 @@ public final class SnapshotThreads {
         if (!pool.offer(work)) {
             release(); // the host is closing
         }
-    }
-
-    public boolean stop(long timeoutMs, FlotillaException cause) {
-        return pool.stop(timeoutMs, cause);
     }
 }

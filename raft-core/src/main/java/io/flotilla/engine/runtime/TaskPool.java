@@ -63,6 +63,9 @@ public final class TaskPool {
     private final long stuckNs;
     private final int threads;
     private final int maxReplaced;
+    /** Whether the threads start with the first task, and a stop drops the queued tasks. */
+    private final boolean onDemand;
+
     private final Clock clock;
     private final ManyToManyConcurrentArrayQueue<Runnable> queue = new ManyToManyConcurrentArrayQueue<>(QUEUE_CAPACITY);
     private final AtomicInteger idle = new AtomicInteger();
@@ -80,6 +83,7 @@ public final class TaskPool {
     private final ArrayDeque<ApplyWorker> spares = new ArrayDeque<>(0);
 
     private int started;
+    private boolean hasThreads;
     private volatile boolean stopped;
     /** Set when the workers have stopped. From then on, the thread that adds to the queue also empties it. */
     private volatile @Nullable FlotillaException ended;
@@ -92,17 +96,24 @@ public final class TaskPool {
     }
 
     public TaskPool(String role, int count, long stuckNs, Clock clock, String taskName) {
-        this(role, count, stuckNs, clock, taskName, Limits.MAX_REPLACED_THREADS);
+        this(role, count, stuckNs, clock, taskName, Limits.MAX_REPLACED_THREADS, false);
     }
 
     /**
      * A pool for tasks with a {@link MeteredWork#meter}. {@code taskName} says what they do, as in "saving a snapshot".
      */
     public static TaskPool forSnapshots(String role, int count, Clock clock, String taskName) {
-        return new TaskPool(role, count, SNAPSHOT_STUCK_NS, clock, taskName, MAX_REPLACED_SNAPSHOT_THREADS);
+        return new TaskPool(role, count, SNAPSHOT_STUCK_NS, clock, taskName, MAX_REPLACED_SNAPSHOT_THREADS, false);
     }
 
-    private TaskPool(String role, int count, long stuckNs, Clock clock, String taskName, int maxReplaced) {
+    /** A pool for rare, slow work. Its threads start with the first task, and {@link #stop} drops queued tasks. */
+    static TaskPool onDemand(String role, int count, long stuckNs, Clock clock, String taskName) {
+        return new TaskPool(role, count, stuckNs, clock, taskName, Limits.MAX_REPLACED_THREADS, true);
+    }
+
+    private TaskPool(
+            String role, int count, long stuckNs, Clock clock, String taskName, int maxReplaced, boolean onDemand) {
+        this.onDemand = onDemand;
         this.threads = count;
         this.maxReplaced = maxReplaced;
         this.role = role;
@@ -119,13 +130,40 @@ public final class TaskPool {
     public synchronized void start(AgentRunner by, AgentRunner.FailureListener listener) {
         runner = by;
         onFailure = listener;
-        for (ApplyWorker worker : workers) {
-            worker.running = by.start(worker, listener);
+        if (!onDemand) {
+            startThreads();
         }
+    }
+
+    private void startThreads() {
+        if (!hasThreads && !stopped && runner != null && onFailure != null) {
+            for (ApplyWorker worker : workers) {
+                worker.running = runner.start(worker, onFailure);
+            }
+            hasThreads = true;
+        }
+    }
+
+    public String role() {
+        return role;
     }
 
     /** Queues a task; false if the queue is full or the pool has stopped. Thread safe. */
     public boolean offer(Runnable work) {
+        return onDemand ? offerOnDemand(work) : enqueue(work);
+    }
+
+    private synchronized boolean offerOnDemand(Runnable work) {
+        startThreads();
+        // A pool that stops runs its queued tasks on the closing thread, which must not wait for these.
+        return enqueue(() -> {
+            if (!stopped) {
+                work.run();
+            }
+        });
+    }
+
+    private boolean enqueue(Runnable work) {
         if (stopped || !queue.offer(work)) {
             return false;
         }

@@ -3,10 +3,12 @@ package io.flotilla.engine.snapshot;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.RecordCodec;
+import io.flotilla.codec.StoredRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.log.PendingWrites;
 import io.flotilla.engine.routing.RequestRouter;
+import io.flotilla.engine.runtime.HostThreads;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Control;
 import io.flotilla.engine.worker.GroupEvents;
@@ -87,7 +89,7 @@ public final class SnapshotInstaller {
         }
     }
 
-    private final SnapshotResources transfers;
+    private final HostThreads threads;
     private final GroupEvents events;
     private final ActiveReplicas groups;
     private final StartingReplicas starting;
@@ -99,7 +101,7 @@ public final class SnapshotInstaller {
     private final TreeMap<Long, Install> byGroup = new TreeMap<>();
 
     public SnapshotInstaller(
-            SnapshotResources transfers,
+            HostThreads threads,
             GroupEvents events,
             ActiveReplicas groups,
             StartingReplicas starting,
@@ -108,7 +110,7 @@ public final class SnapshotInstaller {
             SnapshotScheduler snapshotScheduler,
             TemporaryReplicas temporaryReplicas,
             RequestRouter router) {
-        this.transfers = transfers;
+        this.threads = threads;
         this.events = events;
         this.groups = groups;
         this.writes = writes;
@@ -120,7 +122,7 @@ public final class SnapshotInstaller {
     }
 
     GroupLog groupLog() {
-        return services.groupLog();
+        return services.host().groupLog();
     }
 
     private @Nullable Install remove(long groupId) {
@@ -216,7 +218,8 @@ public final class SnapshotInstaller {
                 List.of(),
                 0,
                 new LogStart(snapshot.index(), snapshot.term())));
-        services.recordMemberships(key.groupId(), snapshot.groupUid(), memberships);
+        services.save(
+                key.groupId(), new StoredRecord.MembershipsRecord(key.groupId(), snapshot.groupUid(), memberships));
         writes.add(recordWrite);
         TermRuns terms = new TermRuns(snapshot.index(), snapshot.term());
         InitialState next = new InitialState(hardState, terms, writeId, memberships, snapshot.index());
@@ -243,7 +246,7 @@ public final class SnapshotInstaller {
 
     private void recover(Install install, InitialState next) {
         install.refused =
-                !transfers.submitRecovery(new Recovery(install.replica.handle(), next, events, new SnapshotMeter()));
+                !threads.runRestore(new Recovery(install.replica.handle(), next, events, new SnapshotMeter()));
     }
 
     /** Restores a state machine from the snapshot. */

@@ -3,6 +3,7 @@ package io.flotilla.engine.snapshot;
 import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.engine.identity.RecordKeys;
+import io.flotilla.engine.log.LogReclaimer;
 import io.flotilla.engine.log.PendingWrites;
 import io.flotilla.engine.runtime.SnapshotThreads;
 import io.flotilla.engine.worker.ActiveReplicas;
@@ -10,11 +11,20 @@ import io.flotilla.engine.worker.Counters;
 import io.flotilla.engine.worker.Gauges;
 import io.flotilla.engine.worker.Inbox;
 import io.flotilla.engine.worker.SnapshotWork;
+import io.flotilla.engine.worker.Timers;
+import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.model.LocalInput;
+import io.flotilla.model.Message;
+import io.flotilla.model.ReplicaKey;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.Scheduled.WorkList;
+import io.flotilla.replica.SnapshotRunner;
 import io.flotilla.replica.SnapshotTask;
+import io.flotilla.snapshot.OutgoingSnapshot;
+import io.flotilla.snapshot.SnapshotSaver;
+import io.flotilla.snapshot.SnapshotSlots;
+import io.flotilla.snapshot.TransferFileQuota;
 import io.flotilla.spi.WriteBatch;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * Tracks the snapshots that one step worker's replicas are taking: writing on a snapshot thread, recording in the log
  * store, and deleting the previous file. Owned by the step worker.
  */
-public final class SnapshotScheduler {
+public final class SnapshotScheduler implements SnapshotRunner {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotScheduler.class);
 
     private final SnapshotThreads threads;
@@ -34,6 +44,9 @@ public final class SnapshotScheduler {
     private final ActiveReplicas groups;
     private final PendingWrites writes;
     private final Counters counters;
+    private final Timers timers;
+    private final LogReclaimer reclaimer;
+    private final long laggingLogBytes;
     private final TransferWatch transferWatch;
     /** Replicas that wait for a thread. */
     private final ArrayDeque<Replica> waiting = new ArrayDeque<>(1);
@@ -44,13 +57,19 @@ public final class SnapshotScheduler {
             Inbox inbox,
             ActiveReplicas groups,
             PendingWrites writes,
-            Counters counters) {
+            Counters counters,
+            Timers timers,
+            LogReclaimer reclaimer,
+            long laggingLogBytes) {
         this.threads = threads;
         this.transfers = transfers;
         this.inbox = inbox;
         this.groups = groups;
         this.writes = writes;
         this.counters = counters;
+        this.timers = timers;
+        this.reclaimer = reclaimer;
+        this.laggingLogBytes = laggingLogBytes;
         this.transferWatch = new TransferWatch(groups, writes, transfers);
     }
 
@@ -58,7 +77,7 @@ public final class SnapshotScheduler {
         return transferWatch;
     }
 
-    /** Reserves a thread for the replica. If none is free, returns false, and the replica is processed again later. */
+    @Override
     public boolean tryReserveThread(Replica replica) {
         if (threads.tryReserve(replica.snapshots().isNeededForQuorum())) {
             replica.setListed(WorkList.SNAPSHOT, false);
@@ -70,8 +89,66 @@ public final class SnapshotScheduler {
         return false;
     }
 
+    @Override
     public void begin(SnapshotTask task) {
         threads.run(new SnapshotWork(task, threads, inbox));
+    }
+
+    @Override
+    public void watchTransfers(Replica replica) {
+        transferWatch.add(replica);
+    }
+
+    @Override
+    public void fetch(Replica replica, Message.SnapshotOffer offer, String fromHost) {
+        inbox.post(new WorkerEvent.Offered(replica, offer, fromHost));
+    }
+
+    @Override
+    public String newSnapshotName(ReplicaKey key, long index, String suffix) {
+        return transfers.newFileName(key, index, suffix);
+    }
+
+    @Override
+    public SnapshotSaver newSnapshotSaver() {
+        return transfers.newSaver();
+    }
+
+    @Override
+    public SnapshotSlots outgoingSlots() {
+        return transfers.outgoing();
+    }
+
+    @Override
+    public TransferFileQuota transferFiles() {
+        return transfers.quota();
+    }
+
+    @Override
+    public OutgoingSnapshot openSnapshot(String name) {
+        return transfers.open(name);
+    }
+
+    @Override
+    public void closeSnapshot(OutgoingSnapshot file) {
+        if (!transfers.submitFileIo(file::close)) {
+            file.close();
+        }
+    }
+
+    @Override
+    public void onLogApplied(long bytes, long blocks) {
+        reclaimer.onApplied(bytes, blocks);
+    }
+
+    @Override
+    public long laggingLogBytes() {
+        return laggingLogBytes;
+    }
+
+    @Override
+    public long nowNs() {
+        return timers.nowNs();
     }
 
     /** Called when the state is captured, so updates can continue. */

@@ -53,17 +53,8 @@ public sealed interface WorkerEvent {
             List<EntryBlock> blocks,
             @Nullable String failure) implements WorkerEvent {}
 
-    /** A peer has a different group with the same id. */
-    record ConflictReported(HostMessage.BootstrapConflict group, String fromHost) implements WorkerEvent {}
-
-    /** A replica on a peer has no leader, and asks whether it was removed. */
-    record RemovalQueried(HostMessage.RemovalQuery query, String fromHost) implements WorkerEvent {}
-
-    /** A peer without a replica of the group asks for its leader. */
-    record LeaderRequested(long groupId, String fromHost) implements WorkerEvent {}
-
-    /** A peer has answered a leader lookup. */
-    record LeaderReported(HostMessage.LeaderLookupResponse response, String fromHost) implements WorkerEvent {}
+    /** A peer has sent a message that concerns this worker. */
+    record FromHost(HostMessage message, String hostId) implements WorkerEvent {}
 
     /** A peer is unreachable. */
     record Unreachable(String hostId) implements WorkerEvent {}
@@ -89,28 +80,4 @@ public sealed interface WorkerEvent {
 
     /** Another host reports that a group was destroyed. */
     record Destroyed(HostMessage.Destroyed group) implements WorkerEvent {}
-
-    /** A step worker of another host is alive. */
-    record Pulsed(HostMessage.Pulse pulse, String fromHost) implements WorkerEvent {}
-
-    /**
-     * A replica on another host offers, accepts or withdraws support (an agreement to rely on pulses instead of
-     * heartbeats).
-     */
-    record Supported(HostMessage.Support support, String fromHost) implements WorkerEvent {}
-
-    /** A host asks whether its store counts as an initial member. */
-    record MemberQueried(HostMessage.InitialMemberQuery query, String fromHost) implements WorkerEvent {}
-
-    /** A host has answered whether this host's store counts as an initial member. */
-    record MemberAnswered(HostMessage.InitialMemberAnswer answer, String fromHost) implements WorkerEvent {}
-
-    /** A peer with this store asks for the groups that this host has without it. */
-    record GroupListQueried(long store, String fromHost) implements WorkerEvent {}
-
-    /** A peer asks for this host's replicas of the groups that the peer is about to bootstrap. */
-    record BootstrapQueried(HostMessage.BootstrapQuery query, String fromHost) implements WorkerEvent {}
-
-    /** A peer has described its replicas of the groups that this host is about to bootstrap. */
-    record BootstrapAnswered(HostMessage.BootstrapAnswer answer, String fromHost) implements WorkerEvent {}
 }

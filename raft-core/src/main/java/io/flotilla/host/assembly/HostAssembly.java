@@ -8,6 +8,7 @@ import io.flotilla.config.LeaderBalancing;
 import io.flotilla.config.Limits;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.engine.Engine;
+import io.flotilla.engine.HostNetwork;
 import io.flotilla.engine.runtime.FileDirectoryGuard;
 import io.flotilla.engine.runtime.JvmFlags;
 import io.flotilla.engine.runtime.SplitMixRandom;
@@ -55,6 +56,7 @@ import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.DirectoryGuard;
+import io.flotilla.spi.EngineAgent;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.RandomSource;
@@ -125,31 +127,23 @@ public final class HostAssembly {
             this.transport = created;
             running = new Engine(config, store, created, clock, random, events);
             this.engine = running;
+            HostNetwork network = engine.network();
+
             this.catalog = new ReplicaCatalog(store, engine.snapshots());
             this.lifecycle = new ReplicaLifecycle(config, engine, catalog, replicas, resolver);
             this.requests = new RequestIntake(config.hostId(), engine, lifecycle, replicas);
             this.calls = new GroupCalls(requests, replicas, random.nextLong());
             this.sessions = new HostSessions(requests, calls);
             engine.destroyedGroups().setListener(sessions::onDestroyed);
-            this.hostCalls = new HostCallRouter(engine, requests);
+            this.hostCalls = new HostCallRouter(network, requests);
             this.inactiveMembers =
-                    new InactiveMembers(engine, requests, replicas, catalog, lifecycle, calls, hostCalls);
+                    new InactiveMembers(network, requests, replicas, catalog, lifecycle, calls, hostCalls);
             GroupCreator creator = createGroupCreator(resolver);
             this.copies = new Copies(engine.incarnations(), replicas, lifecycle, this::placement);
             this.recovery = createRecovery(events, resolver);
-            this.groups = new HostGroups(
-                    engine,
-                    requests,
-                    catalog,
-                    replicas,
-                    lifecycle,
-                    calls,
-                    inactiveMembers,
-                    new ConsistencyChecks(engine, requests, calls, hostCalls),
-                    creator,
-                    recovery.rebuilds,
-                    this::groupRegistry);
-            this.subscriptions = new HostSubscriptions(engine, replicas, requests, calls, hostCalls, groups, store);
+            this.groups = createGroups(creator);
+            this.subscriptions = new HostSubscriptions(
+                    network, engine.threads(), replicas, requests, calls, hostCalls, groups, store);
             this.reads = new HostReads(requests, calls, store, subscriptions);
             this.condition = new ConditionReporter(engine, replicas);
             this.stateDisks = new StateDiskWatch(engine, lifecycle.directories, replicas);
@@ -219,25 +213,64 @@ public final class HostAssembly {
     }
 
     private ClientGateway startGateway(GroupCreator creator) {
-        MissingGroups missing = new MissingGroups(engine, requests, creator, groupRegistry(), config.resolver());
-        ClientGateway gateway = new ClientGateway(
-                new GatewayContext(config, engine, replicas, requests, calls, hostCalls, subscriptions, missing));
+        MissingGroups missing =
+                new MissingGroups(engine.network(), requests, creator, groupRegistry(), config.resolver());
+        ClientGateway gateway = new ClientGateway(new GatewayContext(
+                config,
+                engine.network(),
+                engine.threads(),
+                engine.workers(),
+                replicas,
+                requests,
+                calls,
+                hostCalls,
+                subscriptions,
+                missing));
         gateway.start(transport);
         return gateway;
     }
 
+    private HostGroups createGroups(GroupCreator creator) {
+        return new HostGroups(
+                engine,
+                requests,
+                catalog,
+                replicas,
+                lifecycle,
+                calls,
+                inactiveMembers,
+                new ConsistencyChecks(engine.network(), engine.threads(), engine.health(), requests, calls, hostCalls),
+                creator,
+                recovery.rebuilds,
+                this::groupRegistry);
+    }
+
     private GroupCreator createGroupCreator(@Nullable ReplicaResolver resolver) {
         hostCalls.register(BootstrapService.SERVICE, new BootstrapService(engine, catalog, lifecycle, resolver)::serve);
-        BootstrapGuard guard = new BootstrapGuard(engine, transport, requests, lifecycle, hostCalls);
+        BootstrapGuard guard = new BootstrapGuard(engine.network(), transport, requests, lifecycle, hostCalls);
         hostCalls.register(BootstrapGuard.SERVICE, guard::serve);
-        return new GroupCreator(engine, requests, lifecycle, calls, hostCalls, guard);
+        return new GroupCreator(engine.network(), requests, lifecycle, calls, hostCalls, guard);
     }
 
     private ReplicaRecovery createRecovery(HostEvents events, @Nullable ReplicaResolver resolver) {
         boolean deletesState = RecoveryContext.implementsDeleteState(config.resolver());
         ReplicaRecovery created = new ReplicaRecovery(
                 new RecoveryContext(
-                        engine, replicas, lifecycle, requests, calls, hostCalls, copies, resolver, deletesState),
+                        engine.network(),
+                        engine.threads(),
+                        engine.health(),
+                        engine.workers(),
+                        engine.destroyedGroups(),
+                        engine.groupLog(),
+                        engine.snapshots(),
+                        replicas,
+                        lifecycle,
+                        requests,
+                        calls,
+                        hostCalls,
+                        copies,
+                        resolver,
+                        deletesState),
                 store.records());
         events.setInactiveReplicas(created.failed::onMessage, created.failed::onDestroyed);
         return created;
@@ -249,17 +282,18 @@ public final class HostAssembly {
             ReplicaResolver resolver = config.resolver();
             HostLog log = new HostLog(
                     config.hostId(), resolver == null ? Long::toString : resolver::groupName, clock.nanoTime());
-            agents.add(engine.startAgent(new HostMonitor(engine, transport, replicas, clock, log, config.listener())));
+            startAgent(new HostMonitor(
+                    engine.health(), engine.destroyedGroups(), transport, replicas, clock, log, config.listener()));
         }
-        agents.add(engine.startAgent(condition));
+        startAgent(condition);
         agents.add(engine.startPeerExpiry(this::neededMembers));
         LeaderBalancing balancing = config.leaderBalancing();
         if (balancing != null || placement != null) {
-            agents.add(engine.startAgent(new LeaderBalancer(
-                    balancing, engine, replicas, requests, () -> placement == null ? null : placement.cached())));
+            startAgent(new LeaderBalancer(
+                    balancing, engine, replicas, requests, () -> placement == null ? null : placement.cached()));
         }
         if (placement != null) {
-            agents.add(engine.startAgent(placement.start()));
+            startAgent(placement.start());
         }
         Path stateDirectory = config.stateDirectory();
         if (stateDirectory != null) {
@@ -267,6 +301,10 @@ public final class HostAssembly {
         }
         lifecycle.directories.setRootListener(stateDisks::start);
         recovery.start();
+    }
+
+    private void startAgent(EngineAgent agent) {
+        agents.add(engine.threads().startAgent(agent));
     }
 
     /** A replica that is being rebuilt has no membership, and needs its former members to join again. */
@@ -278,7 +316,12 @@ public final class HostAssembly {
 
     private PlacementContext placementContext(GroupCreator creator) {
         return new PlacementContext(
-                engine,
+                engine.network(),
+                engine.threads(),
+                engine.health(),
+                engine.workers(),
+                engine.destroyedGroups(),
+                engine.snapshots(),
                 transport,
                 replicas,
                 lifecycle,

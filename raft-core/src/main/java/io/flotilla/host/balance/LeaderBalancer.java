@@ -75,7 +75,7 @@ public final class LeaderBalancer implements EngineAgent {
         this.placement = placement;
         this.balancesAlone = configured != null;
         this.settings = PreferredHosts.guard(Objects.requireNonNullElse(configured, LeaderBalancing.DEFAULT));
-        this.eviction = new LeaderEviction(settings, engine, requests);
+        this.eviction = new LeaderEviction(settings, engine.network(), requests);
         this.engine = engine;
         this.replicas = replicas;
         this.requests = requests;
@@ -101,7 +101,7 @@ public final class LeaderBalancer implements EngineAgent {
             return 0;
         }
         announceAtNs = nowNs + ANNOUNCE_NS;
-        if (!engine.acceptsLeaders()) {
+        if (!engine.health().acceptsLeaders()) {
             return 0;
         }
         PlacementConfig config = placement.get();

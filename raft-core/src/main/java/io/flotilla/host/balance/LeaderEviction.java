@@ -1,7 +1,7 @@
 package io.flotilla.host.balance;
 
 import io.flotilla.config.LeaderBalancing;
-import io.flotilla.engine.Engine;
+import io.flotilla.engine.HostNetwork;
 import io.flotilla.engine.flow.PeerLinks;
 import io.flotilla.engine.identity.BadLinks;
 import io.flotilla.engine.identity.PeerLoads;
@@ -51,14 +51,14 @@ final class LeaderEviction {
      */
     private int offset;
 
-    LeaderEviction(LeaderBalancing settings, Engine engine, RequestIntake requests) {
+    LeaderEviction(LeaderBalancing settings, HostNetwork network, RequestIntake requests) {
         this.settings = settings;
         this.requests = requests;
-        this.links = engine.links();
-        this.loads = engine.incarnations().loads();
+        this.links = network.links();
+        this.loads = network.incarnations().loads();
         this.downLinks = loads.downLinks();
         this.badLinks = loads.badLinks();
-        this.self = engine.identity().hostId();
+        this.self = network.hostId();
     }
 
     /** Whether this host may have to give up leaderships. A host that is down for all causes no search. */

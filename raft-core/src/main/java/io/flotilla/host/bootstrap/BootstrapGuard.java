@@ -3,7 +3,7 @@ package io.flotilla.host.bootstrap;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.Outcome;
-import io.flotilla.engine.Engine;
+import io.flotilla.engine.HostNetwork;
 import io.flotilla.host.calls.Deadline;
 import io.flotilla.host.calls.HostCallRouter;
 import io.flotilla.host.calls.HostService;
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A request is a group id. The answer is a {@link Report}: one byte for each flag, then one host id per line.
  */
 public record BootstrapGuard(
-        Engine engine,
+        HostNetwork network,
         Transport transport,
         RequestIntake requests,
         ReplicaLifecycle lifecycle,
@@ -76,7 +76,7 @@ public record BootstrapGuard(
         return CompletableFuture.completedFuture(new Report(
                 lifecycle.checks.isRegistryEnabled(),
                 lifecycle.hasReplicaOrTombstone(groupId),
-                List.copyOf(engine.incarnations().hostsPinningCurrentStore())));
+                List.copyOf(network.incarnations().hostsPinningCurrentStore())));
     }
 
     /** Whether any host reports within the timeout that the registry is on. The future does not fail. */
@@ -121,13 +121,13 @@ public record BootstrapGuard(
     }
 
     private CompletableFuture<Reports> askAll(long groupId, Deadline deadline) {
-        SortedSet<String> hosts = new TreeSet<>(engine.addresses().addresses().keySet());
-        hosts.add(engine.identity().hostId());
+        SortedSet<String> hosts = new TreeSet<>(network.addresses().addresses().keySet());
+        hosts.add(network.hostId());
         Map<String, Transport.ConnectionInfo> connections = transport.connections();
         SortedMap<String, CompletableFuture<Report>> asked = new TreeMap<>();
         for (String hostId : hosts) {
             Transport.ConnectionInfo connection = connections.get(hostId);
-            if (engine.incarnations().isOwn(hostId) || (connection != null && connection.connected())) {
+            if (network.incarnations().isOwn(hostId) || (connection != null && connection.connected())) {
                 asked.put(hostId, ask(hostId, groupId, deadline));
             }
         }
@@ -144,7 +144,7 @@ public record BootstrapGuard(
     }
 
     private CompletableFuture<Report> ask(String hostId, long groupId, Deadline deadline) {
-        if (engine.incarnations().lacksFeature(hostId, GroupFeatures.REGISTRY)) {
+        if (network.incarnations().lacksFeature(hostId, GroupFeatures.REGISTRY)) {
             return CompletableFuture.completedFuture(Report.EMPTY); // an older release answers only leader lookups
         }
 

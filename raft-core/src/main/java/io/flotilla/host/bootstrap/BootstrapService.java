@@ -116,7 +116,7 @@ public final class BootstrapService {
         if (earlier != null) {
             return earlier;
         }
-        boolean queued = engine.runBlocking(() -> {
+        boolean queued = engine.threads().runBlocking(() -> {
             try {
                 start(defaults, members);
                 started.complete(null);

@@ -4,7 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.GroupUid;
 import io.flotilla.config.GroupConfig;
-import io.flotilla.engine.Engine;
+import io.flotilla.engine.HostNetwork;
 import io.flotilla.host.bootstrap.BootstrapService.Status;
 import io.flotilla.host.calls.Deadline;
 import io.flotilla.host.calls.GroupCalls;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Starts the initial members of a group through the {@link BootstrapService} of their hosts. Thread safe. */
 public record GroupCreator(
-        Engine engine,
+        HostNetwork network,
         RequestIntake requests,
         ReplicaLifecycle lifecycle,
         GroupCalls calls,
@@ -67,7 +67,7 @@ public record GroupCreator(
     /** Throws if one of the hosts is known to run a release that cannot create groups. */
     public void requireSupport(Collection<String> hostIds) {
         for (String hostId : hostIds) {
-            if (engine.incarnations().lacksFeature(hostId, GroupFeatures.REGISTRY)) {
+            if (network.incarnations().lacksFeature(hostId, GroupFeatures.REGISTRY)) {
                 throw new FlotillaException.Unsupported(
                         "host " + hostId + " runs a release without group creation; upgrade it first");
             }
@@ -75,7 +75,7 @@ public record GroupCreator(
     }
 
     public long uidOf(long groupId, Membership initial) {
-        return GroupUid.of(engine.identity().deployment(), groupId, initial);
+        return GroupUid.of(network.identity().deployment(), groupId, initial);
     }
 
     /** Creates a group without the registry. Throws if the arguments are invalid. */

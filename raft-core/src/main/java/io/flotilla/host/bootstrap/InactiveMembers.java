@@ -3,7 +3,7 @@ package io.flotilla.host.bootstrap;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.ReplicaRole;
-import io.flotilla.engine.Engine;
+import io.flotilla.engine.HostNetwork;
 import io.flotilla.host.calls.Deadline;
 import io.flotilla.host.calls.GroupCalls;
 import io.flotilla.host.calls.HostCallRouter;
@@ -67,7 +67,7 @@ public final class InactiveMembers {
     /** When a replica was first and last found inactive. */
     private record Period(long replicaId, long firstNs, long lastNs) {}
 
-    private final Engine engine;
+    private final HostNetwork network;
     private final RequestIntake requests;
     private final LocalReplicas replicas;
     private final ReplicaLifecycle lifecycle;
@@ -78,14 +78,14 @@ public final class InactiveMembers {
     private final Map<Long, Period> periods = new TreeMap<>();
 
     public InactiveMembers(
-            Engine engine,
+            HostNetwork network,
             RequestIntake requests,
             LocalReplicas replicas,
             ReplicaCatalog catalog,
             ReplicaLifecycle lifecycle,
             GroupCalls calls,
             HostCallRouter hostCalls) {
-        this.engine = engine;
+        this.network = network;
         this.requests = requests;
         this.replicas = replicas;
         this.lifecycle = lifecycle;
@@ -102,8 +102,8 @@ public final class InactiveMembers {
      * one step in the repair of a group with several lost members.
      */
     public CompletableFuture<Membership> change(long groupId, MembershipEdit edit, Duration timeout) {
-        long deadlineNs = engine.clock().nanoTime() + Request.timeoutNs(timeout);
-        KnownStores storesBefore = engine.incarnations().stores();
+        long deadlineNs = network.clock().nanoTime() + Request.timeoutNs(timeout);
+        KnownStores storesBefore = network.incarnations().stores();
         // The change does not wait for this read. If the read is late or fails, more members are checked, never fewer.
         CompletableFuture<@Nullable Membership> read = calls.membership(groupId, timeout)
                 .handle((entry, failure) -> entry == null ? null : entry.membership());
@@ -167,10 +167,10 @@ public final class InactiveMembers {
                 .map(Member::hostId)
                 .anyMatch(hostId -> {
                     Long store = storesBefore.of(hostId);
-                    return engine.refusedHosts().hasNewStore(hostId)
+                    return network.incarnations().refused().hasNewStore(hostId)
                             || (store != null
                                     && !store.equals(
-                                            engine.incarnations().stores().of(hostId)));
+                                            network.incarnations().stores().of(hostId)));
                 });
     }
 
@@ -222,7 +222,7 @@ public final class InactiveMembers {
                             + "; repeat the call if that host should be a member",
                     cause);
         }
-        var unused = replace(key, hostId, edit, engine.clock().nanoTime() + FINISH_NS);
+        var unused = replace(key, hostId, edit, network.clock().nanoTime() + FINISH_NS);
         return new FlotillaException.DeadlineExceeded(
                 Outcome.UNKNOWN,
                 "the replacement of " + key + " on host " + hostId + " has not finished: " + cause.getMessage()
@@ -242,7 +242,7 @@ public final class InactiveMembers {
         Deadline deadline = new Deadline(
                 requests,
                 Duration.ofNanos(Math.min(
-                        engine.links().timings().responseTimeoutNs(),
+                        network.links().timings().responseTimeoutNs(),
                         timeUntil(deadlineNs).toNanos() / 2 + 1)));
         return deadline.retry(
                         "asking host " + hostId,
@@ -300,7 +300,7 @@ public final class InactiveMembers {
     }
 
     private Duration timeUntil(long deadlineNs) {
-        return Duration.ofNanos(Math.max(1, deadlineNs - engine.clock().nanoTime()));
+        return Duration.ofNanos(Math.max(1, deadlineNs - network.clock().nanoTime()));
     }
 
     /**
@@ -311,7 +311,7 @@ public final class InactiveMembers {
         if (!wasWiped() || !isInactive(key)) {
             return false;
         }
-        long nowNs = engine.clock().nanoTime();
+        long nowNs = network.clock().nanoTime();
         boolean continues = before != null && before.replicaId == key.replicaId() && nowNs - before.lastNs < GRACE_NS;
         long firstNs = before != null && continues ? before.firstNs : nowNs;
         periods.put(key.groupId(), new Period(key.replicaId(), firstNs, nowNs));
@@ -346,6 +346,6 @@ public final class InactiveMembers {
     }
 
     private boolean wasWiped() {
-        return !engine.incarnations().hostsPinningFormerStore().isEmpty();
+        return !network.incarnations().hostsPinningFormerStore().isEmpty();
     }
 }

@@ -2,7 +2,8 @@ package io.flotilla.host.bootstrap;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.config.GroupConfig;
-import io.flotilla.engine.Engine;
+import io.flotilla.engine.HostNetwork;
+import io.flotilla.engine.runtime.HostThreads;
 import io.flotilla.host.replicas.ReplicaLifecycle;
 import io.flotilla.host.replicas.SnapshotImport;
 import io.flotilla.host.replicas.StartRule;
@@ -26,18 +27,24 @@ public final class ManualStarts {
     /** How long the result of a search for the registry is used, so that a bulk start waits only once. */
     private static final long SEARCH_VALID_NS = 10_000_000_000L;
 
-    private final Engine engine;
+    private final HostNetwork network;
+    private final HostThreads threads;
     private final ReplicaLifecycle lifecycle;
     /** Returns null on a host without placement. */
     private final Supplier<@Nullable GroupRegistry> registry;
 
     private volatile long nextSearchNs;
 
-    public ManualStarts(Engine engine, ReplicaLifecycle lifecycle, Supplier<@Nullable GroupRegistry> registry) {
-        this.engine = engine;
+    public ManualStarts(
+            HostNetwork network,
+            HostThreads threads,
+            ReplicaLifecycle lifecycle,
+            Supplier<@Nullable GroupRegistry> registry) {
+        this.network = network;
+        this.threads = threads;
         this.lifecycle = lifecycle;
         this.registry = registry;
-        this.nextSearchNs = engine.clock().nanoTime();
+        this.nextSearchNs = network.clock().nanoTime();
     }
 
     public void start(GroupConfig group, StateMachineFactory factory) {
@@ -55,16 +62,16 @@ public final class ManualStarts {
                 || group.groupId() == Placement.METADATA_GROUP
                 || group.founders() == null
                 || lifecycle.hasReplicaOrTombstone(group.groupId())
-                || engine.clock().nanoTime() - nextSearchNs < 0
+                || network.clock().nanoTime() - nextSearchNs < 0
                 || group.founders()
                         .values()
-                        .containsAll(engine.addresses().addresses().keySet())) {
+                        .containsAll(network.addresses().addresses().keySet())) {
             return;
         }
-        if (engine.await(found.isEnabled(attemptTimeout()), REGISTRY_TIMEOUT)) {
+        if (threads.await(found.isEnabled(attemptTimeout()), REGISTRY_TIMEOUT)) {
             lifecycle.checks.onRegistryEnabled();
         }
-        nextSearchNs = engine.clock().nanoTime() + SEARCH_VALID_NS;
+        nextSearchNs = network.clock().nanoTime() + SEARCH_VALID_NS;
     }
 
     public void importSnapshot(GroupConfig group, Path file, StateMachineFactory factory) {
@@ -87,17 +94,17 @@ public final class ManualStarts {
         long groupUid = SnapshotImport.uidOf(
                 file,
                 factory.kind(),
-                engine.applicationVersion(),
-                engine.identity().deployment(),
+                network.applicationVersion(),
+                network.identity().deployment(),
                 groupId,
                 members);
-        engine.await(found.recordImport(groupId, groupUid, REGISTRY_TIMEOUT), REGISTRY_TIMEOUT.plus(attemptTimeout()));
+        threads.await(found.recordImport(groupId, groupUid, REGISTRY_TIMEOUT), REGISTRY_TIMEOUT.plus(attemptTimeout()));
         lifecycle.start(group, factory, file, members);
     }
 
     /** The membership names this store, so the group uid does too, and a wiped host cannot repeat the import. */
     private Membership soleMember(GroupConfig group) {
-        String hostId = engine.identity().hostId();
+        String hostId = network.hostId();
         Map<Long, String> voters = group.foundingMembership().voters();
         if (voters.size() != 1 || !voters.containsValue(hostId)) {
             throw new FlotillaException.InvalidRequest("group " + group.groupId() + " cannot be imported on "
@@ -107,11 +114,11 @@ public final class ManualStarts {
         SortedMap<Long, Member> members = new TreeMap<>();
         members.put(
                 group.replicaId(),
-                Member.of(hostId, MemberRole.VOTER).withStore(engine.identity().storeIncarnation()));
+                Member.of(hostId, MemberRole.VOTER).withStore(network.identity().storeIncarnation()));
         return Membership.of(members, new TreeSet<>(), group.replicaId());
     }
 
     private Duration attemptTimeout() {
-        return Duration.ofNanos(engine.links().timings().attemptTimeoutNs());
+        return Duration.ofNanos(network.links().timings().attemptTimeoutNs());
     }
 }

@@ -4,7 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.GroupState;
 import io.flotilla.Outcome;
 import io.flotilla.ReplicaResolver;
-import io.flotilla.engine.Engine;
+import io.flotilla.engine.HostNetwork;
 import io.flotilla.host.calls.Deadline;
 import io.flotilla.host.calls.RequestIntake;
 import io.flotilla.request.Futures;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param registry null on a host without placement
  */
 public record MissingGroups(
-        Engine engine,
+        HostNetwork network,
         RequestIntake requests,
         GroupCreator creator,
         @Nullable GroupRegistry registry,
@@ -53,9 +53,9 @@ public record MissingGroups(
     }
 
     private CompletableFuture<FlotillaException> askHosts(long groupId, Duration timeout) {
-        Set<String> hosts = new TreeSet<>(engine.addresses().addresses().keySet());
-        hosts.removeIf(host -> !engine.addresses().isServer(host));
-        hosts.add(engine.identity().hostId());
+        Set<String> hosts = new TreeSet<>(network.addresses().addresses().keySet());
+        hosts.removeIf(host -> !network.addresses().isServer(host));
+        hosts.add(network.hostId());
         return creator.probe(groupId, 0, hosts, new Deadline(requests, timeout)).thenApply(answers -> {
             if (answers.count(BootstrapService.Status.NONE) == hosts.size()) {
                 return absent(groupId);

@@ -7,7 +7,7 @@ import io.flotilla.Outcome;
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.LogFetch;
 import io.flotilla.codec.RequestCodec;
-import io.flotilla.engine.Engine;
+import io.flotilla.engine.HostNetwork;
 import io.flotilla.request.CallerFuture;
 import io.flotilla.request.Futures;
 import io.flotilla.request.HostCallRequest;
@@ -26,13 +26,13 @@ public final class HostCallRouter implements HostCalls {
     private static final int MAX_REQUEST_BYTES = 1_000_000;
     private static final Pattern NAME = Pattern.compile("[a-z0-9.-]{1,64}");
 
-    private final Engine engine;
+    private final HostNetwork network;
     private final RequestIntake requests;
     private final Map<String, Service> services = new ConcurrentSkipListMap<>();
     private final Map<String, ClientAccess.Role> clientRoles = new ConcurrentSkipListMap<>();
 
-    public HostCallRouter(Engine engine, RequestIntake requests) {
-        this.engine = engine;
+    public HostCallRouter(HostNetwork network, RequestIntake requests) {
+        this.network = network;
         this.requests = requests;
     }
 
@@ -75,7 +75,7 @@ public final class HostCallRouter implements HostCalls {
      */
     public <Q, R> CompletableFuture<R> call(
             String hostId, HostService<Q, R> service, Q request, Duration timeout, long allowanceNs) {
-        if (engine.incarnations().lacksFeature(hostId, service.feature())) {
+        if (network.incarnations().lacksFeature(hostId, service.feature())) {
             return CompletableFuture.failedFuture(new FlotillaException.Unsupported(
                     "host " + hostId + " runs a release without " + service.name() + "; upgrade it first"));
         }
@@ -94,7 +94,7 @@ public final class HostCallRouter implements HostCalls {
         if (malformed != null) {
             return CompletableFuture.failedFuture(malformed);
         }
-        var call = new HostCallRequest(engine.identity().hostId(), service, request, Request.timeoutNs(timeout));
+        var call = new HostCallRequest(network.hostId(), service, request, Request.timeoutNs(timeout));
         call.markForRemoteCaller();
         return offer(call);
     }
@@ -122,7 +122,7 @@ public final class HostCallRouter implements HostCalls {
 
     @Override
     public boolean lacksFeature(String hostId, long bits) {
-        return engine.incarnations().reports().lacksFeature(hostId, bits);
+        return network.incarnations().reports().lacksFeature(hostId, bits);
     }
 
     /** Why no host would accept this call; null if it is well formed. */
@@ -140,12 +140,12 @@ public final class HostCallRouter implements HostCalls {
         if (malformed != null) {
             return malformed;
         }
-        if (engine.incarnations().lacksFeature(hostId, Handshake.HOST_CALLS)) {
+        if (network.incarnations().lacksFeature(hostId, Handshake.HOST_CALLS)) {
             return new FlotillaException.Unsupported("host " + hostId + " runs an older release; upgrade it first");
         }
-        boolean known = engine.incarnations().acceptsRequests(hostId)
-                && engine.incarnations().featuresOf(hostId) != 0;
-        return known || engine.incarnations().isOwn(hostId) ? null : notConnected(hostId, Outcome.NOT_APPLIED);
+        boolean known = network.incarnations().acceptsRequests(hostId)
+                && network.incarnations().featuresOf(hostId) != 0;
+        return known || network.incarnations().isOwn(hostId) ? null : notConnected(hostId, Outcome.NOT_APPLIED);
     }
 
     private static FlotillaException notConnected(String hostId, Outcome outcome) {
@@ -176,7 +176,7 @@ public final class HostCallRouter implements HostCalls {
         Service service = services.get(name);
         if (service == null) {
             throw new FlotillaException.Unsupported(
-                    "host " + engine.identity().hostId() + " has no service " + name + "; it may still be starting");
+                    "host " + network.hostId() + " has no service " + name + "; it may still be starting");
         }
         return service;
     }

@@ -148,7 +148,7 @@ public final class RequestIntake implements RequestPort {
                     : engine.memory().hostCalls();
             return request.acquirePermit(limit) ? null : RoutingErrors.remoteLimitReached();
         }
-        if (engine.isStoreFull()) {
+        if (engine.health().isStoreFull()) {
             return new FlotillaException.Busy("the disk of this host's log store is full; free some space");
         }
         return request.acquirePermit(handle.limit()) ? null : handle.busyError(request.weight());
@@ -224,7 +224,7 @@ public final class RequestIntake implements RequestPort {
     }
 
     private boolean isOperating() {
-        return !lifecycle.isClosed() && engine.failure() == null;
+        return !lifecycle.isClosed() && engine.health().failure() == null;
     }
 
     /** Whether this host has a full replica of the group that can apply commands, or waits to join it. */
@@ -285,7 +285,7 @@ public final class RequestIntake implements RequestPort {
         if (lifecycle.isClosed()) {
             return new FlotillaException.Stopped(Outcome.NOT_APPLIED, "host " + hostId + " is closed");
         }
-        String failure = engine.failure();
+        String failure = engine.health().failure();
         if (failure != null) {
             return ReplicaStarter.hostDisabledError(hostId, failure);
         }
@@ -342,8 +342,9 @@ public final class RequestIntake implements RequestPort {
         if (handle.isWitness()) {
             throw new FlotillaException.WitnessReplica(groupId);
         }
-        if (engine.isSplitBrain()) {
-            throw ReplicaStarter.hostDisabledError(hostId, String.valueOf(engine.failure()));
+        if (engine.health().isSplitBrain()) {
+            throw ReplicaStarter.hostDisabledError(
+                    hostId, String.valueOf(engine.health().failure()));
         }
         return handle;
     }

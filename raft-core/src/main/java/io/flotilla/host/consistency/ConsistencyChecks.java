@@ -4,7 +4,9 @@ import io.flotilla.ConsistencyReport;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.StateHash;
-import io.flotilla.engine.Engine;
+import io.flotilla.engine.EngineHealth;
+import io.flotilla.engine.HostNetwork;
+import io.flotilla.engine.runtime.HostThreads;
 import io.flotilla.host.calls.GroupCalls;
 import io.flotilla.host.calls.HostCallRouter;
 import io.flotilla.host.calls.HostService;
@@ -62,15 +64,25 @@ public final class ConsistencyChecks {
         }
     }
 
-    private final Engine engine;
+    private final HostNetwork network;
+    private final HostThreads threads;
+    private final EngineHealth health;
     private final RequestIntake requests;
     private final GroupCalls calls;
     private final HostCallRouter hosts;
     /** The checks in progress on this host, by token. Guarded by {@code this}. */
     private final Map<Long, Probe> probes = new TreeMap<>();
 
-    public ConsistencyChecks(Engine engine, RequestIntake requests, GroupCalls calls, HostCallRouter hosts) {
-        this.engine = engine;
+    public ConsistencyChecks(
+            HostNetwork network,
+            HostThreads threads,
+            EngineHealth health,
+            RequestIntake requests,
+            GroupCalls calls,
+            HostCallRouter hosts) {
+        this.network = network;
+        this.threads = threads;
+        this.health = health;
         this.requests = requests;
         this.calls = calls;
         this.hosts = hosts;
@@ -106,7 +118,10 @@ public final class ConsistencyChecks {
                     registered.forEach((host, expected) -> answers.put(
                             host,
                             expected.thenCompose(nothing -> SilenceWatch.watch(
-                                    engine, requests, host, hosts.call(host, COLLECT, token, timeUntil(deadlineNs))))));
+                                    network,
+                                    requests,
+                                    host,
+                                    hosts.call(host, COLLECT, token, timeUntil(deadlineNs))))));
                     return Futures.allSettled(answers.values());
                 })
                 .thenApply(all -> report(groupId, answers));
@@ -164,7 +179,7 @@ public final class ConsistencyChecks {
                     Outcome.NOT_APPLIED, "the check timed out, or the host restarted during it", null);
         }
         // The coordinator collects only after the marker is committed.
-        MarkerWatch.watch(engine, requests, probe.replica, probe.reached, probe.deadlineNs);
+        MarkerWatch.watch(health, requests, probe.replica, probe.reached, probe.deadlineNs);
         return probe.reached.thenCompose(nothing -> probe.answer);
     }
 
@@ -208,7 +223,7 @@ public final class ConsistencyChecks {
             Runnable task = machine.prepareHash(() -> prepare(index));
             if (task == null) {
                 answer.completeExceptionally(cancelledError()); // no effect if the lookup has already answered
-            } else if (!engine.runHash(task)) {
+            } else if (!threads.runHash(task)) {
                 refused = true;
                 task.run();
             }

@@ -3,7 +3,7 @@ package io.flotilla.host.consistency;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.Outcome;
-import io.flotilla.engine.Engine;
+import io.flotilla.engine.EngineHealth;
 import io.flotilla.host.calls.RequestIntake;
 import io.flotilla.replica.ReplicaHandle;
 import java.util.concurrent.CompletableFuture;
@@ -19,7 +19,7 @@ final class MarkerWatch {
     /** A replica may learn of the commit only from the next leader, so the wait must outlast an election. */
     private static final long STALL_ELECTION_TIMEOUTS = 3;
 
-    private final Engine engine;
+    private final EngineHealth health;
     private final RequestIntake requests;
     private final ReplicaHandle replica;
     private final CompletableFuture<?> reached;
@@ -30,12 +30,12 @@ final class MarkerWatch {
     private long advancedNs;
 
     private MarkerWatch(
-            Engine engine,
+            EngineHealth health,
             RequestIntake requests,
             ReplicaHandle replica,
             CompletableFuture<?> reached,
             long deadlineNs) {
-        this.engine = engine;
+        this.health = health;
         this.requests = requests;
         this.replica = replica;
         this.reached = reached;
@@ -49,12 +49,12 @@ final class MarkerWatch {
      * end the watch.
      */
     static void watch(
-            Engine engine,
+            EngineHealth health,
             RequestIntake requests,
             ReplicaHandle replica,
             CompletableFuture<?> reached,
             long deadlineNs) {
-        new MarkerWatch(engine, requests, replica, reached, deadlineNs).poll();
+        new MarkerWatch(health, requests, replica, reached, deadlineNs).poll();
     }
 
     /** The error for a replica whose state machine closed before its state was hashed. */
@@ -101,8 +101,8 @@ final class MarkerWatch {
     private boolean isApplying(GroupInfo info) {
         return info.appliedIndex() < info.commitIndex()
                 && !replica.isStuck()
-                && !engine.isStoreFull()
-                && engine.pendingWriteAgeMs() < stallMs;
+                && !health.isStoreFull()
+                && health.pendingWriteAgeMs() < stallMs;
     }
 
     private FlotillaException stalledError(GroupInfo info) {

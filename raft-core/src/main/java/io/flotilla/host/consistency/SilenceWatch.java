@@ -3,7 +3,7 @@ package io.flotilla.host.consistency;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.HostRequest;
-import io.flotilla.engine.Engine;
+import io.flotilla.engine.HostNetwork;
 import io.flotilla.host.calls.RequestIntake;
 import io.flotilla.request.Futures;
 import io.flotilla.request.HostCallRequest;
@@ -28,8 +28,8 @@ final class SilenceWatch<T> {
 
     /** Returns a future with the result of {@code call}. The future fails early if the host stops answering probes. */
     static <T> CompletableFuture<T> watch(
-            Engine engine, RequestIntake requests, String hostId, CompletableFuture<T> call) {
-        if (engine.incarnations().isOwn(hostId)) {
+            HostNetwork network, RequestIntake requests, String hostId, CompletableFuture<T> call) {
+        if (network.incarnations().isOwn(hostId)) {
             return call;
         }
         SilenceWatch<T> watch = new SilenceWatch<>(requests, hostId);

@@ -42,7 +42,7 @@ public final class ClientGateway {
         NodeHostConfig config = host.config();
         ClientAccess access = config.clients();
         this.host = host;
-        this.loop = new TaskLoop("clients", host.engine().clock(), host.engine()::startAgent);
+        this.loop = new TaskLoop("clients", host.network().clock(), host.threads()::startAgent);
         this.memory = new GatewayMemory(config.engine().maxBytesInMemory(), config.maxMessageBytes());
         this.requests = access == null ? null : new ClientRequests(host, access, memory.windowBytes());
     }
@@ -80,8 +80,7 @@ public final class ClientGateway {
      * lost. The gateway then falls silent, as it does if the workers share the network's thread, and clients move on.
      */
     boolean isEngineStalled() {
-        return host.engine()
-                .workers()
+        return host.workers()
                 .isAnyOverdueSince(nowNs() - host.requests().timings().responseTimeoutNs());
     }
 

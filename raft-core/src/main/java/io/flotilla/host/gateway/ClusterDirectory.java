@@ -20,7 +20,7 @@ record ClusterDirectory(GatewayContext host, long windowBytes) {
 
     Cluster cluster() {
         List<Server> servers = new ArrayList<>();
-        Map<String, String> addresses = host.engine().addresses().addresses();
+        Map<String, String> addresses = host.network().addresses().addresses();
         for (String hostId : addresses.keySet()) {
             Server server = server(hostId, addresses);
             if (!server.address().isEmpty() && servers.size() < MAX_SERVERS) {
@@ -59,7 +59,7 @@ record ClusterDirectory(GatewayContext host, long windowBytes) {
     }
 
     private Server server(String hostId) {
-        return server(hostId, host.engine().addresses().addresses());
+        return server(hostId, host.network().addresses().addresses());
     }
 
     private static Server server(String hostId, Map<String, String> addresses) {

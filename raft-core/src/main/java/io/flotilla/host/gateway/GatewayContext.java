@@ -1,7 +1,9 @@
 package io.flotilla.host.gateway;
 
 import io.flotilla.config.NodeHostConfig;
-import io.flotilla.engine.Engine;
+import io.flotilla.engine.HostNetwork;
+import io.flotilla.engine.StepWorkers;
+import io.flotilla.engine.runtime.HostThreads;
 import io.flotilla.host.bootstrap.MissingGroups;
 import io.flotilla.host.calls.GroupCalls;
 import io.flotilla.host.calls.HostCallRouter;
@@ -12,7 +14,9 @@ import io.flotilla.host.subscription.HostSubscriptions;
 /** The parts of a host that serve its clients. */
 public record GatewayContext(
         NodeHostConfig config,
-        Engine engine,
+        HostNetwork network,
+        HostThreads threads,
+        StepWorkers workers,
         LocalReplicas replicas,
         RequestIntake requests,
         GroupCalls calls,

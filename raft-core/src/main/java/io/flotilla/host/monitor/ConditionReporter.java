@@ -52,7 +52,7 @@ public final class ConditionReporter implements EngineAgent {
     public ConditionReporter(Engine engine, LocalReplicas replicas) {
         this.engine = engine;
         this.replicas = replicas;
-        this.linkReporter = new LinkReporter(engine, replicas);
+        this.linkReporter = new LinkReporter(engine.network(), engine.workers(), replicas);
         this.loads = engine.incarnations().loads();
         this.self = engine.identity().hostId();
         this.dueNs = engine.clock().nanoTime() + PERIOD_NS;
@@ -81,15 +81,15 @@ public final class ConditionReporter implements EngineAgent {
         }
         dueNs = nowNs + PERIOD_NS;
         engine.snapshots().space().reports().expire(nowNs);
-        long measuredNs = engine.takeShortestFlushNs();
+        long measuredNs = engine.health().takeShortestFlushNs();
         flushNs = measuredNs == Long.MAX_VALUE ? flushNs : measuredNs;
         boolean active = measuredNs != Long.MAX_VALUE
                 || slowness.isSuspect()
-                || engine.isStoreBlocked()
+                || engine.health().isStoreBlocked()
                 || loads.hasLocalLag(nowNs);
         idlePeriods = active ? 0 : Math.min(idlePeriods, TRAILING_PERIODS) + 1;
         Set<String> peers = new TreeSet<>();
-        if (idlePeriods <= TRAILING_PERIODS && engine.failure() == null) {
+        if (idlePeriods <= TRAILING_PERIODS && engine.health().failure() == null) {
             List<Membership> groups = replicas.sample(SAMPLED_GROUPS).stream()
                     .filter(handle -> !handle.isRemoved())
                     .map(ReplicaHandle::membership)
@@ -131,7 +131,11 @@ public final class ConditionReporter implements EngineAgent {
             engine.probeStore(() -> probing.set(false));
         }
         HostMessage.Condition condition = new HostMessage.Condition(
-                flushNs, estimate.ownNs, slowness.isSlow(), loads.hasLocalLag(nowNs), engine.isStoreBlocked());
+                flushNs,
+                estimate.ownNs,
+                slowness.isSlow(),
+                loads.hasLocalLag(nowNs),
+                engine.health().isStoreBlocked());
         loads.onCondition(self, condition, nowNs);
         engine.workers().broadcast(condition);
     }

@@ -3,7 +3,8 @@ package io.flotilla.host.monitor;
 import io.flotilla.HostListener;
 import io.flotilla.SnapshotInfo;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
-import io.flotilla.engine.Engine;
+import io.flotilla.engine.EngineHealth;
+import io.flotilla.engine.identity.DestroyedGroups;
 import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.replica.ReplicaHandle;
@@ -36,7 +37,8 @@ public final class HostMonitor implements EngineAgent {
 
     private static final Long REPORTED = Long.MIN_VALUE;
 
-    private final Engine engine;
+    private final EngineHealth health;
+    private final DestroyedGroups destroyedGroups;
     private final Transport transport;
     private final LocalReplicas replicas;
     private final Clock clock;
@@ -58,13 +60,15 @@ public final class HostMonitor implements EngineAgent {
     private long nextLookNs;
 
     public HostMonitor(
-            Engine engine,
+            EngineHealth health,
+            DestroyedGroups destroyedGroups,
             Transport transport,
             LocalReplicas replicas,
             Clock clock,
             HostLog log,
             @Nullable HostListener listener) {
-        this.engine = engine;
+        this.health = health;
+        this.destroyedGroups = destroyedGroups;
         this.transport = transport;
         this.replicas = replicas;
         this.clock = clock;
@@ -96,7 +100,7 @@ public final class HostMonitor implements EngineAgent {
     }
 
     private void poll() {
-        boolean full = engine.isStoreFull();
+        boolean full = health.isStoreFull();
         if (full != isFull) {
             isFull = full;
             notifyListeners(full ? HostListener::onStoreFull : HostListener::onStoreHasSpace);
@@ -106,9 +110,7 @@ public final class HostMonitor implements EngineAgent {
         disconnected.keySet().retainAll(connections.keySet());
         connections.forEach(this::pollConnection);
         replicas.takeChanges().forEach(this::pollGroup);
-        engine.destroyedGroups()
-                .takeUnreported()
-                .forEach(group -> notifyListeners(each -> each.onGroupDestroyed(group)));
+        destroyedGroups.takeUnreported().forEach(group -> notifyListeners(each -> each.onGroupDestroyed(group)));
     }
 
     private void pollGroup(long group) {

@@ -63,15 +63,15 @@ public final class HostStatus {
     }
 
     public HostHealth health() {
-        boolean live = !lifecycle.isClosed() && engine.failure() == null;
+        boolean live = !lifecycle.isClosed() && engine.health().failure() == null;
         List<String> missing = missingReplicas(); // first, so that a replica that starts now is in one of the lists
         List<Long> unready = replicas.all().stream()
                 .filter(handle -> !isReady(handle))
                 .map(handle -> handle.config().groupId())
                 .toList();
         boolean ready = live
-                && !engine.isStoreFull()
-                && engine.pendingWriteAgeMs() < TimeUnit.NANOSECONDS.toMillis(Timings.STORE_STALL_NS)
+                && !engine.health().isStoreFull()
+                && engine.health().pendingWriteAgeMs() < TimeUnit.NANOSECONDS.toMillis(Timings.STORE_STALL_NS)
                 && lifecycle.failures().openFailures().isEmpty()
                 && lifecycle.slots.describePendingJoins(copies::isPlaced).isEmpty()
                 && missing.isEmpty();
@@ -79,7 +79,7 @@ public final class HostStatus {
                 live,
                 ready && unready.isEmpty(),
                 ProblemLines.summarize(problems(missing, unready)),
-                Objects.requireNonNullElse(engine.fatalFailure(), ""),
+                Objects.requireNonNullElse(engine.health().fatalFailure(), ""),
                 unready,
                 ProblemLines.summarize(missing),
                 ready);
@@ -166,14 +166,14 @@ public final class HostStatus {
         if (lifecycle.isClosed()) {
             lines.add("host " + hostId + " is closed");
         }
-        String failure = engine.failure();
+        String failure = engine.health().failure();
         if (failure != null) {
             lines.add("host is disabled: " + failure);
         }
-        if (engine.isStoreFull()) {
+        if (engine.health().isStoreFull()) {
             lines.add("the disk of the log store is full: proposals are refused until there is space");
         }
-        long commitMs = engine.pendingWriteAgeMs();
+        long commitMs = engine.health().pendingWriteAgeMs();
         if (commitMs >= SLOW_COMMIT_MS) {
             lines.add("the log store has not answered for " + commitMs + " ms: the disk is slow or stalled");
         }
@@ -193,7 +193,7 @@ public final class HostStatus {
         lines.addAll(engine.links().describeProblems());
         lines.addAll(engine.logBudget().describeProblems());
         lines.addAll(engine.describeStuckCalls());
-        lines.addAll(engine.describeDeadAgents());
+        lines.addAll(engine.threads().describeDeadAgents());
         new TreeMap<>(transport.connections()).forEach((host, connection) -> {
             if (!connection.connected()) {
                 lines.add("host " + host + " is not connected: " + connection.lastProblem());

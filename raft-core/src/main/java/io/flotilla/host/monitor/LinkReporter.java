@@ -1,7 +1,8 @@
 package io.flotilla.host.monitor;
 
 import io.flotilla.codec.HostMessage;
-import io.flotilla.engine.Engine;
+import io.flotilla.engine.HostNetwork;
+import io.flotilla.engine.StepWorkers;
 import io.flotilla.engine.flow.PeerLinks;
 import io.flotilla.engine.flow.Silences;
 import io.flotilla.engine.identity.PeerLoads;
@@ -32,7 +33,8 @@ final class LinkReporter {
 
     private static final int SAMPLED_REPLICAS = 16;
 
-    private final Engine engine;
+    private final HostNetwork network;
+    private final StepWorkers workers;
     private final LocalReplicas replicas;
     private final PeerLinks links;
     private final PeerLoads loads;
@@ -42,11 +44,12 @@ final class LinkReporter {
 
     private long reports;
 
-    LinkReporter(Engine engine, LocalReplicas replicas) {
+    LinkReporter(HostNetwork network, StepWorkers workers, LocalReplicas replicas) {
         this.replicas = replicas;
-        this.engine = engine;
-        this.links = engine.links();
-        this.loads = engine.incarnations().loads();
+        this.network = network;
+        this.workers = workers;
+        this.links = network.links();
+        this.loads = network.incarnations().loads();
     }
 
     /** Call once a second. Adds the peers that have to be probed to {@code quiet}. */
@@ -82,12 +85,10 @@ final class LinkReporter {
                     select(
                             members,
                             host -> peers.containsKey(host) && peers.get(host).keepsRestarting(nowNs)));
-            loads.onBadLinks(engine.identity().hostId(), message, nowNs);
-            engine.workers().broadcast(message);
+            loads.onBadLinks(network.hostId(), message, nowNs);
+            workers.broadcast(message);
             // Two followers may never have dialled each other.
-            members.stream()
-                    .filter(unheard::contains)
-                    .forEach(host -> engine.workers().send(host, message));
+            members.stream().filter(unheard::contains).forEach(host -> workers.send(host, message));
         }
     }
 

@@ -74,7 +74,7 @@ public final class StateDiskWatch implements EngineAgent {
     /** Idempotent. */
     public synchronized void start() {
         if (running == null && !closed) {
-            running = engine.startAgent(this);
+            running = engine.threads().startAgent(this);
         }
     }
 

@@ -146,7 +146,7 @@ final class Creations {
         if (latest == null) {
             throw Deadline.notYet("the leader of the metadata group has not polled the hosts yet");
         }
-        PeerIncarnations peers = host.engine().incarnations();
+        PeerIncarnations peers = host.network().incarnations();
         Map<String, Transport.ConnectionInfo> connections = host.transport().connections();
         Membership members = latest.choose(groupId, (hostId, store) -> {
             Transport.ConnectionInfo connection = connections.get(hostId);

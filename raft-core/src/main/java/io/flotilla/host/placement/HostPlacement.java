@@ -51,9 +51,9 @@ public final class HostPlacement implements Placement {
     public HostPlacement(PlacementContext host, Map<String, byte[]> records) {
         this.host = host;
         this.registry = new RegistryRequests(host);
-        this.self = host.engine().identity().hostId();
+        this.self = host.network().hostId();
         this.cached = ConfigCodec.decode(records.get(RECORD_KEY));
-        this.polledNs = host.engine().clock().nanoTime();
+        this.polledNs = host.network().clock().nanoTime();
     }
 
     /** Starts the recorded metadata replica, and returns the driver for the caller to run. */
@@ -110,13 +110,13 @@ public final class HostPlacement implements Placement {
     }
 
     private CompletableFuture<byte[]> report(Survey.Poll poll) {
-        String failure = host.engine().failure();
+        String failure = host.health().failure();
         if (failure != null) {
             throw ReplicaStarter.hostDisabledError(self, failure);
         }
         long version = poll.version();
         if (version != 0) {
-            polledNs = host.engine().clock().nanoTime();
+            polledNs = host.network().clock().nanoTime();
             outdated = version != version();
         }
         return CompletableFuture.completedFuture(HostReport.encodePage(host, poll.firstGroup(), poll.pageBytes()));
@@ -202,7 +202,8 @@ public final class HostPlacement implements Placement {
         PlacementConfig known = cached;
         Set<String> hosts =
                 new TreeSet<>(known == null ? List.of(self) : known.hosts().keySet());
-        Survey survey = new Survey(host.hostCalls(), host.engine(), known, version, timeout);
+        Survey survey =
+                new Survey(host.hostCalls(), host.network(), host.threads()::runOnPool, known, version, timeout);
         if (version != 0) {
             survey.includeHosts(new TreeMap<>(host.transport().connections())
                     .entrySet().stream()
@@ -255,8 +256,7 @@ public final class HostPlacement implements Placement {
                     config.version(),
                     config.replicas(),
                     config.hosts().size());
-            var unused = host.engine()
-                    .workers()
+            var unused = host.workers()
                     .saveRecord(METADATA_GROUP, new WriteBatch.RecordWrite(RECORD_KEY, ConfigCodec.encode(config)));
         }
     }
@@ -267,6 +267,6 @@ public final class HostPlacement implements Placement {
         }
         Map<String, String> addresses = new TreeMap<>();
         config.hosts().forEach((id, each) -> addresses.put(id, each.address()));
-        host.engine().addresses().onPlacement(addresses);
+        host.network().addresses().onPlacement(addresses);
     }
 }

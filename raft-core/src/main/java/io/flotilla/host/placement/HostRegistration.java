@@ -41,21 +41,21 @@ record HostRegistration(PlacementContext host, HostPlacement placement, Registry
                     if (!RegistryClient.hasRegistry(config)) {
                         throw Deadline.notYet("the group registry is off");
                     }
-                    return host.engine().workers().awaitWrites(Placement.METADATA_GROUP);
+                    return host.workers().awaitWrites(Placement.METADATA_GROUP);
                 })
                 .thenCompose(durable -> host.lifecycle().slots.startsEnded())
-                .thenApplyAsync(ended -> page(firstGroup), host.engine()::runOnPool);
+                .thenApplyAsync(ended -> page(firstGroup), host.threads()::runOnPool);
     }
 
     private Page page(long firstGroup) {
         return new Page(
-                host.engine().identity().storeIncarnation(),
+                host.network().identity().storeIncarnation(),
                 host.catalog().groupUids().subMap(firstGroup, Placement.METADATA_GROUP).entrySet().stream()
                         .limit(RegistryRecord.PAGE)
                         .map(group -> new RegistryRecord(
                                 group.getKey(),
                                 group.getValue(),
-                                host.engine().destroyedGroups().contains(group.getKey())
+                                host.destroyedGroups().contains(group.getKey())
                                         ? GroupState.DESTROYED
                                         : GroupState.ACTIVE,
                                 null))

@@ -2,7 +2,6 @@ package io.flotilla.host.placement;
 
 import io.flotilla.GroupInfo;
 import io.flotilla.ReplicaRole;
-import io.flotilla.engine.Engine;
 import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.host.monitor.HostStatus;
 import io.flotilla.model.KnownStores;
@@ -86,16 +85,15 @@ final class HostReport {
 
     /** Encodes the replicas from {@code firstGroup} on, as many as fit a page. */
     static byte[] encodePage(PlacementContext host, long firstGroup, int pageBytes) {
-        Engine engine = host.engine();
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        KnownStores stores = engine.incarnations().stores();
+        KnownStores stores = host.network().incarnations().stores();
         try (DataOutputStream out = new DataOutputStream(bytes)) {
-            out.writeBoolean(engine.acceptsLeaders());
+            out.writeBoolean(host.health().acceptsLeaders());
             ReplicaHandle handle = host.replicas().next(firstGroup, true);
             while (handle != null && out.size() < pageBytes) {
                 if (!handle.isRemoved()) {
                     out.writeBoolean(true);
-                    writeRow(out, handle.info(), engine.incarnations(), stores);
+                    writeRow(out, handle.info(), host.network().incarnations(), stores);
                 }
                 handle = host.replicas().next(handle.config().groupId(), false);
             }
@@ -104,7 +102,7 @@ final class HostReport {
             if (handle == null) {
                 Collection<ReplicaHandle> replicas = host.replicas().all();
                 writeProblems(out, host, replicas);
-                writeTrailer(out, engine, replicas);
+                writeTrailer(out, host, replicas);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -151,7 +149,7 @@ final class HostReport {
                 leaderProblems.put(handle.config().groupId(), snapshotFailure);
             }
         }
-        boolean backlog = host.engine().hasQueuedOpenings()
+        boolean backlog = host.threads().hasQueuedOpenings()
                 && !host.lifecycle().failures().handlesInvitations();
         out.writeBoolean(problems.size() <= MAX_PROBLEMS && !backlog);
         write(out, problems);
@@ -159,9 +157,9 @@ final class HostReport {
     }
 
     private static String storeProblemOf(PlacementContext host) {
-        if (host.engine().isStoreFull()) {
+        if (host.health().isStoreFull()) {
             return "the disk is full";
-        } else if (host.engine().pendingWriteAgeMs() >= HostStatus.SLOW_COMMIT_MS) {
+        } else if (host.health().pendingWriteAgeMs() >= HostStatus.SLOW_COMMIT_MS) {
             return "the log store has stalled";
         }
         return host.lifecycle().directories.sharedStores().stream().anyMatch(store -> store.refusal() != null)
@@ -169,18 +167,19 @@ final class HostReport {
                 : "";
     }
 
-    private static void writeTrailer(DataOutputStream out, Engine engine, Collection<ReplicaHandle> replicas)
+    private static void writeTrailer(DataOutputStream out, PlacementContext host, Collection<ReplicaHandle> replicas)
             throws IOException {
         int required = replicas.stream()
                 .filter(handle -> !handle.isRemoved())
                 .mapToInt(handle -> handle.membership().features().applicationVersion())
                 .max()
                 .orElse(0);
-        int own = engine.applicationVersion();
-        boolean slow = engine.incarnations()
+        int own = host.network().applicationVersion();
+        boolean slow = host.network()
+                .incarnations()
                 .loads()
-                .isSlow(engine.identity().hostId(), engine.clock().nanoTime());
-        boolean lowSpace = engine.snapshots().space().isStateDiskLow();
+                .isSlow(host.network().hostId(), host.network().clock().nanoTime());
+        boolean lowSpace = host.snapshots().space().isStateDiskLow();
         List<ReplicaHandle> damaged = replicas.stream()
                 .filter(handle -> handle.isDamaged() && !handle.isRemoved())
                 .limit(MAX_DAMAGED_GROUPS)

@@ -1,7 +1,11 @@
 package io.flotilla.host.placement;
 
 import io.flotilla.config.LeaderBalancing;
-import io.flotilla.engine.Engine;
+import io.flotilla.engine.EngineHealth;
+import io.flotilla.engine.HostNetwork;
+import io.flotilla.engine.StepWorkers;
+import io.flotilla.engine.identity.DestroyedGroups;
+import io.flotilla.engine.runtime.HostThreads;
 import io.flotilla.host.HostGroups;
 import io.flotilla.host.bootstrap.GroupCreator;
 import io.flotilla.host.bootstrap.InactiveMembers;
@@ -12,6 +16,7 @@ import io.flotilla.host.recovery.FailedReplicas;
 import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.host.replicas.ReplicaLifecycle;
+import io.flotilla.snapshot.HostSnapshots;
 import io.flotilla.spi.Transport;
 
 /**
@@ -20,7 +25,12 @@ import io.flotilla.spi.Transport;
  * @param leaderBalancing supplies the preferred hosts; the pace of transfers is in the placement configuration
  */
 public record PlacementContext(
-        Engine engine,
+        HostNetwork network,
+        HostThreads threads,
+        EngineHealth health,
+        StepWorkers workers,
+        DestroyedGroups destroyedGroups,
+        HostSnapshots snapshots,
         Transport transport,
         LocalReplicas replicas,
         ReplicaLifecycle lifecycle,

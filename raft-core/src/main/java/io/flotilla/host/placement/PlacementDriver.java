@@ -89,7 +89,7 @@ final class PlacementDriver implements EngineAgent {
         this.reductions = new Reductions(host);
         this.placement = placement;
         this.leaders = PreferredHosts.guard(host.leaderBalancing());
-        tickAtNs = host.engine().clock().nanoTime();
+        tickAtNs = host.network().clock().nanoTime();
         roundAtNs = tickAtNs;
     }
 
@@ -105,7 +105,7 @@ final class PlacementDriver implements EngineAgent {
 
     @Override
     public int doWork() {
-        long nowNs = host.engine().clock().nanoTime();
+        long nowNs = host.network().clock().nanoTime();
         if (nowNs - tickAtNs >= 0) {
             tickAtNs = nowNs + TICK_NS;
             inFlight.removeIf(CompletableFuture::isDone);
@@ -203,7 +203,7 @@ final class PlacementDriver implements EngineAgent {
                 .toList();
         if (planned.isEmpty()) {
             if (moving.isEmpty()) {
-                long expiresNs = host.engine().clock().nanoTime() + PAUSES_PER_PLAN * idlePauseNs(view);
+                long expiresNs = host.network().clock().nanoTime() + PAUSES_PER_PLAN * idlePauseNs(view);
                 startTransfers(new Backlog(new ArrayDeque<>(moves), limits.maxTransfers(), expiresNs));
             }
         } else if (moving.size() < limits.maxMoves()) {

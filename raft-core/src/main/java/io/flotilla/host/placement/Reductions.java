@@ -56,7 +56,7 @@ final class Reductions {
                             new Refusal(
                                     String.valueOf(
                                             Futures.toFlotillaException(cause).getMessage()),
-                                    host.engine().clock().nanoTime()));
+                                    host.network().clock().nanoTime()));
                     return false;
                 });
     }

@@ -132,7 +132,7 @@ record RegistryClient(PlacementContext host, Placement placement, RegistryReques
                         : registry.advance(record, GroupState.DESTROYED, deadline.step()));
         return Futures.map(recorded, nothing -> {
             // A group that was restored from a backup has another uid than its record.
-            host.engine().workers().announceDestroyed(groupId, HostMessage.Destroyed.ANY_UID);
+            host.workers().announceDestroyed(groupId, HostMessage.Destroyed.ANY_UID);
             return null;
         });
     }
@@ -148,7 +148,7 @@ record RegistryClient(PlacementContext host, Placement placement, RegistryReques
             if (record.state() == GroupState.ABSENT) {
                 throw new FlotillaException.UnknownGroup(groupId);
             }
-            host.engine().workers().announceDestroyed(groupId, record.groupUid());
+            host.workers().announceDestroyed(groupId, record.groupUid());
             return null;
         });
     }

@@ -136,7 +136,7 @@ final class RegistryReconciler {
      * Registers new and wiped hosts, and hosts that have a group without a record, for example after an offline import.
      */
     private void registerHosts(PlacementConfig config, RegistryState state, ClusterView view) {
-        KnownStores stores = host.engine().incarnations().stores();
+        KnownStores stores = host.network().incarnations().stores();
         Set<String> due = requiredHosts(config, state, view);
         due.removeIf(id -> Objects.equals(stores.of(id), state.stores.get(id)));
         Set<Long> unrecorded = new TreeSet<>();
@@ -198,7 +198,7 @@ final class RegistryReconciler {
         }
         for (RegistryRecord record :
                 batch(state.inState(GroupState.DESTROYED).filter(each -> running.contains(each.groupId())))) {
-            host.engine().workers().announceDestroyed(record.groupId(), record.groupUid());
+            host.workers().announceDestroyed(record.groupId(), record.groupUid());
         }
         return Futures.allSettled(work);
     }

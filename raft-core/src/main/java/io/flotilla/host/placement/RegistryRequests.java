@@ -43,7 +43,7 @@ record RegistryRequests(PlacementContext host) {
     /** A recovery that gives up a group leaves its tombstone on the hosts, but not in the registry that it keeps. */
     private RegistryRecord unrecorded(long groupId) {
         RegistryRecord absent = RegistryRecord.absent(groupId);
-        return host.engine().destroyedGroups().contains(groupId) ? absent.withState(GroupState.DESTROYED) : absent;
+        return host.destroyedGroups().contains(groupId) ? absent.withState(GroupState.DESTROYED) : absent;
     }
 
     CompletableFuture<List<RegistryRecord>> page(long firstGroup, int limit, Duration timeout) {

@@ -2,7 +2,7 @@ package io.flotilla.host.placement;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.ReplicaRole;
-import io.flotilla.engine.Engine;
+import io.flotilla.engine.HostNetwork;
 import io.flotilla.engine.flow.PeerLink;
 import io.flotilla.engine.identity.PeerLoads;
 import io.flotilla.host.calls.HostCallRouter;
@@ -82,7 +82,8 @@ final class Survey {
 
     private final HostCallRouter calls;
     private final Executor executor;
-    private final Engine engine;
+    private final HostNetwork network;
+
     private final @Nullable PlacementConfig config;
     private final long version;
     private final Duration timeout;
@@ -103,11 +104,18 @@ final class Survey {
             Comparator.comparingLong(ReplicaKey::groupId).thenComparingLong(ReplicaKey::replicaId));
 
     /** Decoding and merging run on the engine's pool, because they take long with many groups. */
-    Survey(HostCallRouter calls, Engine engine, @Nullable PlacementConfig config, long version, Duration timeout) {
+    Survey(
+            HostCallRouter calls,
+            HostNetwork network,
+            Executor executor,
+            @Nullable PlacementConfig config,
+            long version,
+            Duration timeout) {
         this.config = config;
-        this.engine = engine;
+        this.network = network;
+
         this.calls = calls;
-        this.executor = engine::runOnPool;
+        this.executor = executor;
         this.version = version;
         this.timeout = timeout;
     }
@@ -150,7 +158,7 @@ final class Survey {
     }
 
     private CompletableFuture<HostReport> fetch(String host, Poll request, HostReport report) {
-        long startNs = engine.clock().nanoTime();
+        long startNs = network.clock().nanoTime();
         return calls.call(host, SERVICE, request, timeout)
                 .thenComposeAsync(
                         page -> {
@@ -166,13 +174,13 @@ final class Survey {
     }
 
     private int nextPageBytes(String host, int lastBytes, long startNs) {
-        long nowNs = engine.clock().nanoTime();
-        PeerLink link = engine.links().liveLink(host, nowNs);
+        long nowNs = network.clock().nanoTime();
+        PeerLink link = network.links().liveLink(host, nowNs);
         return PageSize.next(
                 lastBytes,
                 nowNs - startNs,
                 link == null ? 0 : link.roundTripNs(),
-                engine.links().timings().electionTimeoutNs());
+                network.links().timings().electionTimeoutNs());
     }
 
     /**
@@ -224,8 +232,8 @@ final class Survey {
                 .mapToInt(report -> report.requiredVersion)
                 .max()
                 .orElse(0);
-        PeerLoads loads = engine.incarnations().loads();
-        long nowNs = engine.clock().nanoTime();
+        PeerLoads loads = network.incarnations().loads();
+        long nowNs = network.clock().nanoTime();
         reports.forEach((host, report) -> hosts.put(
                 host,
                 new ClusterView.Host(

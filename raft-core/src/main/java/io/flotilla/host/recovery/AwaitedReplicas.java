@@ -59,7 +59,7 @@ final class AwaitedReplicas {
         host.hostCalls()
                 .register(
                         SERVICE,
-                        hostId -> CompletableFuture.supplyAsync(() -> count(hostId), host.engine()::runOnPool));
+                        hostId -> CompletableFuture.supplyAsync(() -> count(hostId), host.threads()::runOnPool));
         host.hostCalls()
                 .register(
                         InactiveMembers.RECORDED_SERVICE,

@@ -147,7 +147,7 @@ public final class CopyVerifier {
         }
         Attempt attempt = attempts.computeIfAbsent(key, unused -> new Attempt(nowNs, verify(key)));
         boolean ended = attempt.result.isDone();
-        boolean hangs = nowNs - attempt.beganNs > PATIENCE_NS || host.engine().isStoreBlocked();
+        boolean hangs = nowNs - attempt.beganNs > PATIENCE_NS || host.health().isStoreBlocked();
         if (ended ? !attempt.result.join().sound : hangs) {
             throw cannotVerify(key.groupId(), ended ? "its snapshot has failed" : "its snapshot has not ended");
         }

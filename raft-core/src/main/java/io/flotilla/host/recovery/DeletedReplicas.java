@@ -60,7 +60,7 @@ final class DeletedReplicas {
     /** Called when a replica that did not work is deleted. */
     void onDeleted(RemovedRecord replica) {
         long groupId = replica.groupId();
-        if (!host.copies().isPlaced(groupId) || host.engine().destroyedGroups().contains(groupId)) {
+        if (!host.copies().isPlaced(groupId) || host.destroyedGroups().contains(groupId)) {
             return;
         }
         synchronized (this) {
@@ -92,7 +92,7 @@ final class DeletedReplicas {
     private boolean isOver(long groupId, Wait wait) {
         ReplicaHandle handle = host.replicas().member(groupId);
         MembershipEntry committed = handle == null ? null : handle.committedMembership();
-        return host.engine().destroyedGroups().contains(groupId)
+        return host.destroyedGroups().contains(groupId)
                 || (handle != null
                         && committed != null
                         && handle.config().replicaId() != wait.replicaId
@@ -136,8 +136,7 @@ final class DeletedReplicas {
     }
 
     private void save(long groupId, byte @Nullable [] record) {
-        var unused = host.engine()
-                .workers()
-                .saveRecord(groupId, new WriteBatch.RecordWrite(RecordKeys.awaitedKey(groupId), record));
+        var unused =
+                host.workers().saveRecord(groupId, new WriteBatch.RecordWrite(RecordKeys.awaitedKey(groupId), record));
     }
 }

@@ -76,7 +76,7 @@ public final class FailedReplicas {
 
     /** Called when a replica has failed. The replicas of a disabled host are ignored, because it can delete nothing. */
     void watch(long groupId) {
-        if (host.engine().failure() == null && watches.putIfAbsent(groupId, new Watch(host.nowNs())) == null) {
+        if (host.health().failure() == null && watches.putIfAbsent(groupId, new Watch(host.nowNs())) == null) {
             wake.run();
         }
     }
@@ -119,7 +119,7 @@ public final class FailedReplicas {
         if (watch != null
                 && entry != null
                 && (group.groupUid() == HostMessage.Destroyed.ANY_UID || group.groupUid() == entry.group.groupUid())) {
-            host.engine().destroyedGroups().add(group.groupId(), entry.group.groupUid());
+            host.destroyedGroups().add(group.groupId(), entry.group.groupUid());
             watch.removedId = entry.group.replicaId();
             wake.run();
         }
@@ -142,7 +142,7 @@ public final class FailedReplicas {
                     watches.remove(groupId);
                 }
             } else if (entry == null
-                    || host.engine().failure() != null
+                    || host.health().failure() != null
                     || !(needsReplacement(groupId) || (watch.rebuilding && handle == null))) {
                 watches.remove(groupId);
                 if (entry != null && needsReplacement(groupId)) {
@@ -151,7 +151,7 @@ public final class FailedReplicas {
             } else if (watch.removedId == entry.group.replicaId()) {
                 watch.removedId = 0;
                 String line = entry.key() + " is not running and was removed from its group; deleting it";
-                host.engine().groupLog().info(LOG, entry.group.groupId(), line);
+                host.groupLog().info(LOG, entry.group.groupId(), line);
                 var unused = host.lifecycle()
                         .slots
                         .deleteRemoved(entry.key()); // after a failure, the next query leads here again
@@ -160,8 +160,7 @@ public final class FailedReplicas {
                     && queries++ < QUERIES_PER_POLL) {
                 watch.pauseNs = Math.min(2 * watch.pauseNs, MAX_PAUSE_NS);
                 watch.askAtNs = nowNs + watch.pauseNs;
-                host.engine()
-                        .workers()
+                host.workers()
                         .broadcast(
                                 new HostMessage.RemovalQuery(groupId, entry.group.groupUid(), entry.group.replicaId()));
             }

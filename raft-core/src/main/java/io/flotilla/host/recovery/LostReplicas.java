@@ -59,7 +59,7 @@ final class LostReplicas {
     LostReplicas(RecoveryContext host, AwaitedReplicas awaited, Map<String, byte[]> records) {
         this.host = host;
         this.awaited = awaited;
-        this.incarnations = host.engine().incarnations();
+        this.incarnations = host.network().incarnations();
         this.startedNs = host.nowNs();
         this.recorded = isOwnRecord(records, RecordKeys.lostReplicasKey());
         this.endRecorded = isOwnRecord(records, RecordKeys.lostReplicasEndedKey());
@@ -129,7 +129,7 @@ final class LostReplicas {
             return List.of();
         }
         String refusal = RefusedHosts.describeNewStore(host.hostId(), incarnations.ownStore());
-        return new TreeMap<>(host.engine().links().transport().connections())
+        return new TreeMap<>(host.network().links().transport().connections())
                 .entrySet().stream()
                         .filter(peer -> peer.getValue().lastProblem().contains(refusal))
                         .map(Map.Entry::getKey)
@@ -169,16 +169,16 @@ final class LostReplicas {
     private SortedMap<String, ConnectionInfo> peers() {
         Set<String> knowEarlierStore = incarnations.hostsPinningFormerStore();
         SortedMap<String, ConnectionInfo> peers =
-                new TreeMap<>(host.engine().links().transport().connections());
+                new TreeMap<>(host.network().links().transport().connections());
         peers.keySet()
                 .removeIf(peer -> !knowEarlierStore.contains(peer)
-                        && !host.engine().addresses().contains(peer));
+                        && !host.network().addresses().contains(peer));
         return peers;
     }
 
     /** Asks the peers again. Returns whether it must be called again. Called on the recovery thread. */
     boolean poll() {
-        if (!hadEarlierStore() || host.engine().failure() != null) {
+        if (!hadEarlierStore() || host.health().failure() != null) {
             return false;
         }
         List<String> open = peers().keySet().stream().filter(this::mayWait).toList();
@@ -230,7 +230,7 @@ final class LostReplicas {
     private void save(String key, boolean exists) {
         byte[] record =
                 exists ? RecordCodec.encode(new StoredRecord.PinRecord(host.hostId(), incarnations.ownStore())) : null;
-        var unused = host.engine().workers().saveRecord(0, new WriteBatch.RecordWrite(key, record));
+        var unused = host.workers().saveRecord(0, new WriteBatch.RecordWrite(key, record));
     }
 
     boolean isRecorded() {

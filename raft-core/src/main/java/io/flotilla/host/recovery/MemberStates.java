@@ -105,7 +105,7 @@ final class MemberStates {
                 handle.config().replicaId(),
                 handle.status().membershipIndex(),
                 stateOf(handle),
-                host.engine().workers().isDraining() || host.lifecycle().isClosed(),
+                host.workers().isDraining() || host.lifecycle().isClosed(),
                 "");
     }
 
@@ -114,8 +114,8 @@ final class MemberStates {
                 || handle.isStuck()
                 || handle.isStoreRefusing()
                 || handle.serving() != ServingState.SERVING
-                || host.engine().failure() != null
-                || host.engine().isStoreBlocked()) {
+                || host.health().failure() != null
+                || host.health().isStoreBlocked()) {
             return State.UNAVAILABLE;
         }
         return leaving.contains(handle.key()) ? State.LEAVING : handle.isDamaged() ? State.DAMAGED : State.SERVING;
@@ -161,7 +161,7 @@ final class MemberStates {
         List<CompletableFuture<Long>> ids = groups.stream()
                 .map(group -> host.hostCalls().call(hostId, SINGLE_SERVICE, group, deadline.step()))
                 .toList();
-        boolean draining = host.engine().incarnations().loads().isDraining(hostId, host.nowNs());
+        boolean draining = host.network().incarnations().loads().isDraining(hostId, host.nowNs());
         return Futures.allSettled(ids)
                 .thenApply(done -> ids.stream()
                         .map(id -> new Answer(id.join(), 0, State.SERVING, draining, ""))

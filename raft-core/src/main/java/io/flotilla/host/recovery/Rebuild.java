@@ -145,7 +145,7 @@ final class Rebuild {
     CompletableFuture<Boolean> step() {
         long groupId = old.groupId();
         ReplicaCatalog.Entry entry = host.lifecycle().slots.recorded(groupId);
-        if (host.engine().destroyedGroups().contains(groupId)) {
+        if (host.destroyedGroups().contains(groupId)) {
             throw new FlotillaException.GroupDestroyed(hasBegun() ? Outcome.UNKNOWN : Outcome.NOT_APPLIED, groupId);
         }
         boolean isOld = entry != null && entry.key().equals(old);
@@ -175,7 +175,7 @@ final class Rebuild {
     private CompletableFuture<?> findFactory() {
         ReplicaResolver resolver = host.resolver();
         CompletableFuture<@Nullable StateMachineFactory> answer = new CompletableFuture<>();
-        boolean queued = host.engine().runBlocking(() -> {
+        boolean queued = host.threads().runBlocking(() -> {
             try {
                 answer.complete(resolver == null ? null : resolver.factory(old.groupId()));
             } catch (Throwable e) { // user code may throw anything
@@ -224,10 +224,10 @@ final class Rebuild {
     private CompletableFuture<?> remove(MembershipEntry current, Member self, boolean hasFailed) {
         Membership membership = current.membership();
         int required = membership.features().applicationVersion();
-        if (required > host.engine().applicationVersion() && !self.witness()) {
+        if (required > host.network().applicationVersion() && !self.witness()) {
             throw new FlotillaException.Unsupported(old + " cannot be rebuilt: "
                     + ReplicaHandle.describeMissingUpgrade(
-                            required, host.engine().applicationVersion()));
+                            required, host.network().applicationVersion()));
         }
         ReplicaHandle handle = host.replicas().member(old.groupId());
         if (handle != null && handle.isStuck()) {
@@ -295,7 +295,7 @@ final class Rebuild {
     /** The members and their addresses are stored first, because the replica's own records are about to be deleted. */
     private CompletableFuture<?> storeIntent(MemberRole target, MembershipEntry current) {
         Membership membership = current.membership();
-        SortedMap<String, String> addresses = host.engine().addresses().addresses();
+        SortedMap<String, String> addresses = host.network().addresses().addresses();
         SortedMap<Long, Member> members = new TreeMap<>(membership.members());
         members.replaceAll(
                 (id, member) -> member.withAddress(addresses.getOrDefault(member.hostId(), member.address())));
@@ -322,7 +322,7 @@ final class Rebuild {
                 throw Deadline.notYet("the call has timed out");
             }
             if (role == null) {
-                host.engine().groupLog().info(LOG, old.groupId(), old + " is being rebuilt from its group");
+                host.groupLog().info(LOG, old.groupId(), old + " is being rebuilt from its group");
             }
             role = target;
             // Saved under the lock, so that the write cannot follow the deletion by end.
@@ -366,7 +366,7 @@ final class Rebuild {
     }
 
     private CompletableFuture<?> save(String key, byte @Nullable [] record) {
-        return host.engine().workers().saveRecord(old.groupId(), new WriteBatch.RecordWrite(key, record));
+        return host.workers().saveRecord(old.groupId(), new WriteBatch.RecordWrite(key, record));
     }
 
     private CompletableFuture<?> join(Membership membership) {

@@ -58,7 +58,7 @@ final class RebuildGuard {
         // A failed or paused replica cannot apply deletes, so only a new copy may free its disk.
         boolean keepsRows = host.lifecycle().directories.isInClosedStore(key);
         boolean freesSpace = !keepsRows && (failed || host.isStateDiskFull(key));
-        if (!freesSpace && host.engine().snapshots().space().isStateDiskLow()) {
+        if (!freesSpace && host.snapshots().space().isStateDiskLow()) {
             throw Deadline.notYet("the state's disk is low on space, so a new copy might not fit; free space"
                     + (keepsRows
                             ? ", or delete the former store, all-groups, while the other replicas are sound"

@@ -106,7 +106,7 @@ public final class Rebuilds {
         if (bytes != null) {
             HostIdentity.decode(key, bytes, StoredRecord.MembershipsRecord.class)
                     .entries()
-                    .forEach(entry -> host.engine().addresses().onMembership(entry.membership()));
+                    .forEach(entry -> host.network().addresses().onMembership(entry.membership()));
         }
     }
 
@@ -140,7 +140,7 @@ public final class Rebuilds {
     private Rebuild create(long groupId) {
         ReplicaCatalog.Entry entry = host.lifecycle().slots.recorded(groupId);
         if (entry == null) {
-            throw host.engine().destroyedGroups().contains(groupId)
+            throw host.destroyedGroups().contains(groupId)
                     ? new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId)
                     : new FlotillaException.UnknownGroup(groupId);
         }
@@ -192,7 +192,7 @@ public final class Rebuilds {
                     + " was cancelled by Groups.deleteReplica; add this host with Groups.addMember";
             answer(run, new FlotillaException.Stopped(Outcome.UNKNOWN, message), answers);
         }
-        answers.forEach(host.engine()::runCallback);
+        answers.forEach(host.threads()::runCallback);
         return Futures.relay(ended.thenRun(() -> {}), new CallerFuture<>());
     }
 
@@ -245,7 +245,7 @@ public final class Rebuilds {
             FlotillaException refusal = host.requests().refusal(1);
             runs.values().removeIf(run -> refusal != null ? abandon(run, refusal, answers) : advance(run, answers));
         }
-        answers.forEach(host.engine()::runCallback);
+        answers.forEach(host.threads()::runCallback);
     }
 
     /** The stored intent stays, so the next process continues. */
@@ -286,7 +286,7 @@ public final class Rebuilds {
                 .join();
         ReplicaKey old = run.rebuild.old;
         if (failure == null && step.join()) {
-            host.engine().groupLog().info(LOG, old.groupId(), old + " was replaced by a fresh copy");
+            host.groupLog().info(LOG, old.groupId(), old + " was replaced by a fresh copy");
             var unused = run.rebuild.end();
             answer(run, null, answers);
             return true;
@@ -295,9 +295,7 @@ public final class Rebuilds {
         if (failure instanceof FlotillaException.InvalidRequest
                 || failure instanceof FlotillaException.GroupDestroyed
                 || (failure instanceof FlotillaException.Unsupported && !run.rebuild.hasBegun())) {
-            host.engine()
-                    .groupLog()
-                    .warn(LOG, old.groupId(), "the rebuild of " + old + " has ended: " + failure.getMessage());
+            host.groupLog().warn(LOG, old.groupId(), "the rebuild of " + old + " has ended: " + failure.getMessage());
             var unused = run.rebuild.end();
             answer(
                     run,

@@ -1,7 +1,11 @@
 package io.flotilla.host.recovery;
 
 import io.flotilla.ReplicaResolver;
-import io.flotilla.engine.Engine;
+import io.flotilla.engine.EngineHealth;
+import io.flotilla.engine.HostNetwork;
+import io.flotilla.engine.StepWorkers;
+import io.flotilla.engine.identity.DestroyedGroups;
+import io.flotilla.engine.runtime.HostThreads;
 import io.flotilla.host.calls.GroupCalls;
 import io.flotilla.host.calls.HostCallRouter;
 import io.flotilla.host.calls.RequestIntake;
@@ -11,6 +15,8 @@ import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.host.replicas.ReplicaLifecycle;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.report.GroupLog;
+import io.flotilla.snapshot.HostSnapshots;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.directory.StateHome;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +28,13 @@ import org.jspecify.annotations.Nullable;
  * @param deletesState whether the application implements {@link ReplicaResolver#deleteState}
  */
 public record RecoveryContext(
-        Engine engine,
+        HostNetwork network,
+        HostThreads threads,
+        EngineHealth health,
+        StepWorkers workers,
+        DestroyedGroups destroyedGroups,
+        GroupLog groupLog,
+        HostSnapshots snapshots,
         LocalReplicas replicas,
         ReplicaLifecycle lifecycle,
         RequestIntake requests,
@@ -32,11 +44,11 @@ public record RecoveryContext(
         @Nullable ReplicaResolver resolver,
         boolean deletesState) {
     String hostId() {
-        return engine.identity().hostId();
+        return network.hostId();
     }
 
     long nowNs() {
-        return engine.clock().nanoTime();
+        return network.clock().nanoTime();
     }
 
     /** Whether the group's replica has failed, or its state machine cannot be opened or restored. */
@@ -49,7 +61,7 @@ public record RecoveryContext(
     /** Whether the replica's state disk is so full that it applies no commands as a follower. */
     boolean isStateDiskFull(ReplicaKey key) {
         StateHome home = lifecycle.directories.find(key);
-        return home != null && engine.snapshots().space().isStateDiskFull(home.path());
+        return home != null && snapshots.space().isStateDiskFull(home.path());
     }
 
     boolean isDamaged(long groupId) {

@@ -52,7 +52,7 @@ public final class ReplicaRecovery implements EngineAgent {
     /** Call once the host is assembled. */
     public void start() {
         host.lifecycle().cleanup.setFailureListener(this::wake);
-        host.engine().incarnations().setFormerStoreListener(this::wake);
+        host.network().incarnations().setFormerStoreListener(this::wake);
         host.lifecycle().slots.setLossListener(deleted::onDeleted);
         if (lost.isRecorded() || !deleted.isEmpty()) {
             wake();
@@ -76,7 +76,7 @@ public final class ReplicaRecovery implements EngineAgent {
         if (running != null) {
             running.wake();
         } else if (!closed) {
-            running = host.engine().startAgent(this);
+            running = host.threads().startAgent(this);
         }
     }
 

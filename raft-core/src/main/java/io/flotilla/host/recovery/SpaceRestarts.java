@@ -63,7 +63,6 @@ final class SpaceRestarts {
         var entry = host.lifecycle().slots.recorded(groupId);
         var directory = entry == null ? null : host.lifecycle().directories.find(entry.key());
         return directory == null
-                || (directory.storeRefusal() == null
-                        && host.engine().snapshots().space().hasRoomToOpen(directory.path()));
+                || (directory.storeRefusal() == null && host.snapshots().space().hasRoomToOpen(directory.path()));
     }
 }

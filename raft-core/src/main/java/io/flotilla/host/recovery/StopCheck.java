@@ -108,7 +108,7 @@ final class StopCheck {
     /** A host on release 0.6 names no peers, and only announces its links. */
     private void onSilent(String peer, List<String> found) {
         Set<String> all = new TreeSet<>(found);
-        all.addAll(host.engine().incarnations().loads().downLinks().peersOf(peer, host.nowNs()));
+        all.addAll(host.network().incarnations().loads().downLinks().peersOf(peer, host.nowNs()));
         silent.put(peer, all);
     }
 

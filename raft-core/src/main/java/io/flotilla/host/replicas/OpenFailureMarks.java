@@ -21,7 +21,7 @@ final class OpenFailureMarks {
      * @param reason null if the state has opened
      */
     static void update(Engine engine, ReplicaCatalog.Entry entry, @Nullable String reason) {
-        if (Objects.equals(entry.unopened, reason) || engine.failure() != null) {
+        if (Objects.equals(entry.unopened, reason) || engine.health().failure() != null) {
             return;
         }
         entry.unopened = reason;

@@ -56,8 +56,8 @@ public final class ReplicaLifecycle {
         this.directories = new StateDirectories(config.directory(), engine, catalog);
         this.starter = new ReplicaStarter(config, engine, catalog, directories);
         this.replicas = replicas;
-        this.restarts = new ReplicaRestarts(this, engine, catalog);
-        this.checks = new StartChecks(engine, catalog);
+        this.restarts = new ReplicaRestarts(this, engine.threads(), engine.groupLog(), catalog);
+        this.checks = new StartChecks(engine.destroyedGroups(), catalog);
         this.failures = new StartFailures(engine.clock());
         this.cleanup = new StateCleanup(resolver, directories, engine);
         this.slots = new ReplicaSlots(config, engine, catalog, replicas, checks, cleanup, failures);
@@ -138,7 +138,7 @@ public final class ReplicaLifecycle {
         }
         cleanup.expedite(groupId);
         try {
-            engine.await(stopped, RELEASE_TIMEOUT);
+            engine.threads().await(stopped, RELEASE_TIMEOUT);
         } catch (FlotillaException.DeadlineExceeded e) {
             throw new FlotillaException.Unavailable(
                     Outcome.NOT_APPLIED,

@@ -3,8 +3,9 @@ package io.flotilla.host.replicas;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.config.GroupConfig;
-import io.flotilla.engine.Engine;
+import io.flotilla.engine.runtime.HostThreads;
 import io.flotilla.host.replicas.ReplicaCatalog.Intent;
+import io.flotilla.report.GroupLog;
 import io.flotilla.rsm.WitnessMachine;
 import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.statemachine.StateMachineFactory;
@@ -22,11 +23,13 @@ public final class ReplicaRestarts {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaRestarts.class);
 
     private final ReplicaLifecycle lifecycle;
-    private final Engine engine;
+    private final HostThreads threads;
+    private final GroupLog groupLog;
     private final ReplicaCatalog catalog;
 
-    ReplicaRestarts(ReplicaLifecycle lifecycle, Engine engine, ReplicaCatalog catalog) {
-        this.engine = engine;
+    ReplicaRestarts(ReplicaLifecycle lifecycle, HostThreads threads, GroupLog groupLog, ReplicaCatalog catalog) {
+        this.threads = threads;
+        this.groupLog = groupLog;
         this.lifecycle = lifecycle;
         this.catalog = catalog;
     }
@@ -46,7 +49,7 @@ public final class ReplicaRestarts {
     }
 
     public StartQueue newQueue() {
-        return new StartQueue(engine);
+        return new StartQueue(threads);
     }
 
     /**
@@ -83,7 +86,7 @@ public final class ReplicaRestarts {
      * full.
      */
     public boolean reopen(Collection<Long> groupIds) {
-        StartQueue queue = new StartQueue(engine);
+        StartQueue queue = new StartQueue(threads);
         for (long groupId : groupIds) {
             var unused = queue.add(meter -> reopen(groupId, meter));
         }
@@ -101,8 +104,7 @@ public final class ReplicaRestarts {
                 lifecycle.start(reopening.settings(), reopening.factory(), null, null, meter);
             }
         } catch (FlotillaException e) {
-            engine.groupLog()
-                    .error(LOG, groupId, "the replica of group " + groupId + " cannot be restarted: " + e.getMessage());
+            groupLog.error(LOG, groupId, "the replica of group " + groupId + " cannot be restarted: " + e.getMessage());
             lifecycle.slots.onReopeningFailed(reopening, e);
         }
     }

@@ -481,7 +481,7 @@ public final class ReplicaSlots {
             if (workerStopped.isCompletedExceptionally()) {
                 close.run();
             } else {
-                engine.runOnPool(close);
+                engine.threads().runOnPool(close);
             }
         };
         var unused = workerStopped
@@ -526,7 +526,9 @@ public final class ReplicaSlots {
 
     /** Whether the tombstone of a replica that has left its worker is durable. */
     private boolean isTombstoneDurable(ReplicaHandle handle, CompletableFuture<?> workerStopped) {
-        return handle.isRemoved() && !workerStopped.isCompletedExceptionally() && engine.failure() == null;
+        return handle.isRemoved()
+                && !workerStopped.isCompletedExceptionally()
+                && engine.health().failure() == null;
     }
 
     /**

@@ -85,7 +85,7 @@ public final class ReplicaStarter {
         this.config = config;
         this.engine = engine;
         this.catalog = catalog;
-        this.unread = new UnreadCommands(engine, catalog);
+        this.unread = new UnreadCommands(engine.threads(), engine.workers(), catalog);
         this.machines = new MachineOpener(
                 engine.snapshots(),
                 directories,
@@ -114,7 +114,7 @@ public final class ReplicaStarter {
         if (engine.destroyedGroups().contains(group.groupId())) {
             throw new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, group.groupId());
         }
-        String failure = engine.fatalFailure();
+        String failure = engine.health().fatalFailure();
         if (failure != null) {
             throw hostDisabledError(config.hostId(), failure);
         }
@@ -424,7 +424,10 @@ public final class ReplicaStarter {
         MachineOpener.close(entry.key(), machine::close);
         // Record the install first, so that a half-restored state machine is not trusted after a crash.
         SnapshotRecord installing = snapshot.withInstalling(true);
-        engine.await(engine.workers().saveRecord(snapshot.groupId(), snapshotRecordWrite(installing)), RECORD_TIMEOUT);
+        engine.threads()
+                .await(
+                        engine.workers().saveRecord(snapshot.groupId(), snapshotRecordWrite(installing)),
+                        RECORD_TIMEOUT);
         entry.snapshot = installing;
         return machines.open(entry.group, factory, installing, meter, stop);
     }

@@ -2,17 +2,17 @@ package io.flotilla.host.replicas;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
-import io.flotilla.engine.Engine;
+import io.flotilla.engine.identity.DestroyedGroups;
 import io.flotilla.placement.Placement;
 
 /** Decides from this host's records whether a replica may start. Thread safe. */
 public final class StartChecks {
-    private final Engine engine;
+    private final DestroyedGroups destroyedGroups;
     private final ReplicaCatalog catalog;
     private volatile boolean registryEnabled;
 
-    StartChecks(Engine engine, ReplicaCatalog catalog) {
-        this.engine = engine;
+    StartChecks(DestroyedGroups destroyedGroups, ReplicaCatalog catalog) {
+        this.destroyedGroups = destroyedGroups;
         this.catalog = catalog;
     }
 
@@ -37,7 +37,7 @@ public final class StartChecks {
 
     /** Applies {@link StartRule} to this host's records. {@code groupUid} is 0 if it is not known yet. */
     public StartRule.Decision decide(StartRule.Origin origin, long groupId, long replicaId, long groupUid) {
-        StartRule.Records records = engine.destroyedGroups().contains(groupId)
+        StartRule.Records records = destroyedGroups.contains(groupId)
                 ? StartRule.Records.DESTROYED
                 : catalog.recordsOf(groupId, replicaId, groupUid);
         return StartRule.decide(origin, records, needsRegistry(groupId));

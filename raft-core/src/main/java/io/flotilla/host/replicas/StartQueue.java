@@ -1,7 +1,7 @@
 package io.flotilla.host.replicas;
 
 import io.flotilla.FlotillaException;
-import io.flotilla.engine.Engine;
+import io.flotilla.engine.runtime.HostThreads;
 import io.flotilla.request.EngineThreads;
 import io.flotilla.snapshot.MeteredWork;
 import io.flotilla.snapshot.SnapshotMeter;
@@ -18,11 +18,11 @@ import org.jspecify.annotations.Nullable;
 public final class StartQueue {
     private record Waiting(Consumer<SnapshotMeter> start, CompletableFuture<@Nullable Void> done) {}
 
-    private final Engine engine;
+    private final HostThreads threads;
     private final Queue<Waiting> waiting = new ConcurrentLinkedQueue<>();
 
-    StartQueue(Engine engine) {
-        this.engine = engine;
+    StartQueue(HostThreads threads) {
+        this.threads = threads;
     }
 
     /** Adds a start, and returns its outcome. Call before {@link #submit}. */
@@ -36,7 +36,7 @@ public final class StartQueue {
      * Begins to run the starts. Returns false, and fails those that wait, if the pool is full or the host is closing.
      */
     public boolean submit() {
-        if (waiting.isEmpty() || engine.runRestore(new Task())) {
+        if (waiting.isEmpty() || threads.runRestore(new Task())) {
             return true;
         }
         failWaiting(new FlotillaException.Busy("too many restores are queued, or the host is closing; try again"));

@@ -6,7 +6,7 @@ import io.flotilla.ReplicaResolver;
 import io.flotilla.config.Limits;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.identity.RecordKeys;
-import io.flotilla.engine.runtime.BackgroundThreads;
+import io.flotilla.engine.runtime.HostThreads;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.spi.WriteBatch.RecordWrite;
 import java.util.LinkedHashMap;
@@ -31,7 +31,7 @@ public final class StateCleanup {
     private static final Logger LOG = LoggerFactory.getLogger(StateCleanup.class);
 
     /** Blocked threads are replaced. Half of the replacements are kept for {@link #expedite}. */
-    private static final int MAX_SUBMITTED = BackgroundThreads.THREADS + Limits.MAX_REPLACED_THREADS / 2;
+    private static final int MAX_SUBMITTED = HostThreads.BACKGROUND_THREADS + Limits.MAX_REPLACED_THREADS / 2;
 
     private static final long RETRY_NS = 1_000_000_000L;
     private static final int MAX_DOUBLINGS = 6;
@@ -94,7 +94,7 @@ public final class StateCleanup {
     }
 
     private void trySubmit(Pending pending) {
-        boolean queued = engine.runCleanup(() -> {
+        boolean queued = engine.threads().runCleanup(() -> {
             run(pending.key);
             onEnded();
             pending.done.complete(null);

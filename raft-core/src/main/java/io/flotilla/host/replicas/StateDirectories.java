@@ -86,7 +86,7 @@ public final class StateDirectories {
                 locations.put(key, location);
                 addRootOf(location.record);
                 if (location.obsolete && !location.record.shared()) {
-                    var unused = engine.runCleanup(() -> tryDelete(key, location));
+                    var unused = engine.threads().runCleanup(() -> tryDelete(key, location));
                 }
             }
         });
@@ -140,7 +140,7 @@ public final class StateDirectories {
      * run on one thread, because their number has no limit. Does not block.
      */
     public void retryDeletions() {
-        if (deletionsWait.getAndSet(false) && !engine.runCleanup(this::deleteFromStores)) {
+        if (deletionsWait.getAndSet(false) && !engine.threads().runCleanup(this::deleteFromStores)) {
             deletionsWait.set(true);
         }
     }
@@ -289,7 +289,7 @@ public final class StateDirectories {
                             key.groupId(), new RecordWrite(RecordKeys.directoryKey(key), RecordCodec.encode(record)));
             // A join runs on an engine thread, which must not wait. A crash can then leave only an empty state.
             if (imports) {
-                engine.await(durable, RECORD_TIMEOUT);
+                engine.threads().await(durable, RECORD_TIMEOUT);
             }
         }
         if (directory.owner() == null) {

@@ -4,8 +4,9 @@ import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord.ReadingRecord;
-import io.flotilla.engine.Engine;
+import io.flotilla.engine.StepWorkers;
 import io.flotilla.engine.identity.RecordKeys;
+import io.flotilla.engine.runtime.HostThreads;
 import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.spi.WriteBatch.RecordWrite;
 import io.flotilla.statemachine.StateMachineKind;
@@ -25,14 +26,16 @@ import org.jspecify.annotations.Nullable;
 public final class UnreadCommands {
     private static final Duration RECORD_TIMEOUT = Duration.ofSeconds(30);
 
-    private final Engine engine;
+    private final HostThreads threads;
+    private final StepWorkers workers;
     private final ReplicaCatalog catalog;
 
     /** By group: the newest record, until it is durable. */
     private final Map<Long, RecordWrite> unsaved = new ConcurrentSkipListMap<>();
 
-    UnreadCommands(Engine engine, ReplicaCatalog catalog) {
-        this.engine = engine;
+    UnreadCommands(HostThreads threads, StepWorkers workers, ReplicaCatalog catalog) {
+        this.threads = threads;
+        this.workers = workers;
         this.catalog = catalog;
     }
 
@@ -94,7 +97,7 @@ public final class UnreadCommands {
             return;
         }
         try {
-            engine.await(save(entry, 0), RECORD_TIMEOUT);
+            threads.await(save(entry, 0), RECORD_TIMEOUT);
         } catch (RuntimeException e) {
             MachineOpener.close(entry.key(), machine::close);
             throw e instanceof FlotillaException.DeadlineExceeded
@@ -113,7 +116,7 @@ public final class UnreadCommands {
         ReadingRecord record = new ReadingRecord(entry.group.groupUid(), entry.group.replicaId(), unreadIndex);
         RecordWrite write = new RecordWrite(RecordKeys.readingKey(groupId), RecordCodec.encode(record));
         unsaved.put(groupId, write);
-        return engine.workers().saveRecord(groupId, write).thenRun(() -> unsaved.remove(groupId, write));
+        return workers.saveRecord(groupId, write).thenRun(() -> unsaved.remove(groupId, write));
     }
 
     /** The records that a closing host must still write. It stops its step workers before it waits for the updates. */

@@ -5,7 +5,8 @@ import io.flotilla.Groups;
 import io.flotilla.LogEntry;
 import io.flotilla.Outcome;
 import io.flotilla.codec.LogFetch;
-import io.flotilla.engine.Engine;
+import io.flotilla.engine.HostNetwork;
+import io.flotilla.engine.runtime.HostThreads;
 import io.flotilla.engine.runtime.TaskLoop;
 import io.flotilla.host.HostReads;
 import io.flotilla.host.calls.GroupCalls;
@@ -34,20 +35,22 @@ public final class HostSubscriptions implements HostReads.Subscriptions {
     private static final int MAX_REMOTE_FETCHES = 1 << 17;
 
     private final SubscriptionContext host;
+    private final HostThreads threads;
     private final Semaphore remoteFetches = new Semaphore(MAX_REMOTE_FETCHES);
     private final OpenSubscriptions open;
 
     public HostSubscriptions(
-            Engine engine,
+            HostNetwork network,
+            HostThreads threads,
             LocalReplicas replicas,
             RequestIntake requests,
             GroupCalls calls,
             HostCallRouter hostCalls,
             Groups groups,
             LogDb store) {
-        TaskLoop loop = new TaskLoop("subscriptions", engine.clock(), engine::startAgent);
+        TaskLoop loop = new TaskLoop("subscriptions", network.clock(), threads::startAgent);
         this.host = new SubscriptionContext(
-                engine,
+                network.hostId(),
                 replicas,
                 requests,
                 calls,
@@ -56,7 +59,8 @@ public final class HostSubscriptions implements HostReads.Subscriptions {
                 loop,
                 new LogServer(loop, requests, store),
                 new FetchBudget(),
-                new SubscriberThreads(engine.clock(), engine::startAgent, engine::startAgent));
+                new SubscriberThreads(network.clock(), threads::startAgent, threads::startAgent));
+        this.threads = threads;
         this.open = new OpenSubscriptions(loop, host.threads());
         hostCalls.register(LogFetcher.SERVICE, this::serveFetch);
         hostCalls.register(RemoteNextIndex.SERVICE, this::serveNextIndex);
@@ -136,7 +140,7 @@ public final class HostSubscriptions implements HostReads.Subscriptions {
             host.server().close(cause);
         }
         try {
-            host.engine().await(host.threads().close(), Duration.ofMillis(timeoutMs));
+            threads.await(host.threads().close(), Duration.ofMillis(timeoutMs));
         } catch (FlotillaException.DeadlineExceeded e) {
             LOG.warn("a subscriber is still busy; its subscription ends when it returns");
         }

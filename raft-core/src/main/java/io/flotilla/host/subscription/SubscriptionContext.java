@@ -1,7 +1,6 @@
 package io.flotilla.host.subscription;
 
 import io.flotilla.Groups;
-import io.flotilla.engine.Engine;
 import io.flotilla.engine.runtime.TaskLoop;
 import io.flotilla.host.calls.GroupCalls;
 import io.flotilla.host.calls.HostCallRouter;
@@ -10,7 +9,7 @@ import io.flotilla.host.replicas.LocalReplicas;
 
 /** The parts of a host that its subscriptions share. */
 record SubscriptionContext(
-        Engine engine,
+        String hostId,
         LocalReplicas replicas,
         RequestIntake requests,
         GroupCalls calls,
@@ -19,8 +18,4 @@ record SubscriptionContext(
         TaskLoop loop,
         LogServer server,
         FetchBudget budget,
-        SubscriberThreads threads) {
-    String hostId() {
-        return engine.identity().hostId();
-    }
-}
+        SubscriberThreads threads) {}
