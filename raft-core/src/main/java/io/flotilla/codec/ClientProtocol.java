@@ -65,6 +65,7 @@ public final class ClientProtocol {
                 "",
                 StorePoint.NONE,
                 StorePoint.NONE,
-                cluster));
+                cluster,
+                0));
     }
 }

@@ -123,73 +123,7 @@ public record Handshake(
     /** The only protocol version. */
     public static final int PROTOCOL_VERSION = 1;
 
-    /** Creates a handshake without cluster flags. */
-    public Handshake(
-            int minVersion,
-            int maxVersion,
-            String deployment,
-            String hostId,
-            long storeIncarnation,
-            long processIncarnation,
-            Lane lane,
-            int maxFrameBytes,
-            long features,
-            String targetHostId,
-            String address,
-            StorePoint store,
-            StorePoint seen,
-            @Nullable ClusterId cluster) {
-        this(
-                minVersion,
-                maxVersion,
-                deployment,
-                hostId,
-                storeIncarnation,
-                processIncarnation,
-                lane,
-                maxFrameBytes,
-                features,
-                targetHostId,
-                address,
-                store,
-                seen,
-                cluster,
-                0);
-    }
-
-    /** Creates a handshake without a cluster id. */
-    public Handshake(
-            int minVersion,
-            int maxVersion,
-            String deployment,
-            String hostId,
-            long storeIncarnation,
-            long processIncarnation,
-            Lane lane,
-            int maxFrameBytes,
-            long features,
-            String targetHostId,
-            String address,
-            StorePoint store,
-            StorePoint seen) {
-        this(
-                minVersion,
-                maxVersion,
-                deployment,
-                hostId,
-                storeIncarnation,
-                processIncarnation,
-                lane,
-                maxFrameBytes,
-                features,
-                targetHostId,
-                address,
-                store,
-                seen,
-                null);
-    }
-
-    /** Creates a handshake without an address or store positions. */
+    /** Creates a handshake without the optional fields. */
     public Handshake(
             int minVersion,
             int maxVersion,
@@ -214,7 +148,9 @@ public record Handshake(
                 targetHostId,
                 "",
                 StorePoint.NONE,
-                StorePoint.NONE);
+                StorePoint.NONE,
+                null,
+                0);
     }
 
     /** The highest application version that a host with these features can apply; 0 if it declares none. */

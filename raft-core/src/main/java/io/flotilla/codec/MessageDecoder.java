@@ -41,12 +41,6 @@ public final class MessageDecoder {
     private static final ByteOrder LE = ByteOrder.LITTLE_ENDIAN;
 
     private final RecordWalker records = new RecordWalker();
-    private long unknownCount;
-
-    /** The number of records of unknown kind that this decoder has skipped. They come from a newer peer. */
-    public long unknownCount() {
-        return unknownCount;
-    }
 
     /**
      * Hands every message of the frame of {@code length} bytes at {@code offset} to {@code sink}. Header and checksum
@@ -58,11 +52,9 @@ public final class MessageDecoder {
         records.wrapFrame(buffer, offset, length);
         while (records.next()) {
             MessageKind kind = MessageKind.of(records.kind());
-            if (kind == null) {
-                unknownCount++;
-            } else if (kind == MessageKind.REPLICATE) {
+            if (kind == MessageKind.REPLICATE) {
                 sink.onMessage(decodeReplicate(buffer, records.bodyOffset(), records.bodyLength()));
-            } else {
+            } else if (kind != null) { // a newer peer may send unknown kinds
                 decodeMessageRun(buffer, kind, sink);
             }
         }

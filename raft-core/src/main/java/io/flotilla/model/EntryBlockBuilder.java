@@ -3,7 +3,6 @@ package io.flotilla.model;
 import java.nio.ByteOrder;
 import java.util.List;
 import org.agrona.BitUtil;
-import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
@@ -17,12 +16,6 @@ public final class EntryBlockBuilder {
     private final UnsafeBuffer scratch = new UnsafeBuffer(new byte[INITIAL_CAPACITY]);
     private int length;
     private int entryCount;
-
-    /** Adds an entry; the payload is copied. */
-    public void add(byte kind, DirectBuffer payload, int offset, int payloadLength) {
-        int start = beginEntry(kind, payloadLength);
-        payload.getBytes(offset, scratch, start, payloadLength);
-    }
 
     /** Adds an entry; the payload is copied. */
     public void add(byte kind, byte[] payload) {

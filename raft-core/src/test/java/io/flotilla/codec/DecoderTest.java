@@ -45,7 +45,6 @@ class DecoderTest {
         MessageDecoder decoder = new MessageDecoder();
         decoder.decode(frame, 0, frame.capacity(), read::add);
         assertThat(read).containsExactly(new ReplicateAck(1, UID, 2, 1, 3, 4));
-        assertThat(decoder.unknownCount()).isEqualTo(1);
     }
 
     @ParameterizedTest
@@ -180,7 +179,9 @@ class DecoderTest {
                 "host-2",
                 "[::1]:7",
                 new StorePoint(-5, 1, -2, 3),
-                StorePoint.NONE);
+                StorePoint.NONE,
+                null,
+                0);
         byte[] frame = HandshakeCodec.encode(handshake);
         assertThat(HandshakeCodec.decode(Frames.direct(frame, 5), 5, frame.length))
                 .isEqualTo(handshake);

@@ -160,7 +160,9 @@ class GoldenBytesTest {
                         "host-b",
                         "a:1",
                         new StorePoint(3, 6, 7, 8),
-                        new StorePoint(12, 9, 10, 11))));
+                        new StorePoint(12, 9, 10, 11),
+                        null,
+                        0)));
         all.put("refusal", HandshakeCodec.encodeRefusal(Reason.STORE_INCARNATION, "no"));
     }
 

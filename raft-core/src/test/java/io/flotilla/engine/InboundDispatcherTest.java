@@ -100,7 +100,21 @@ class InboundDispatcherTest {
     private static Handshake at(String address, String deployment) {
         int max = Limits.MAX_FRAME_BYTES;
         return new Handshake(
-                1, 1, deployment, "h2", 5, 1, Lane.MESSAGES, max, 0, "h1", address, StorePoint.NONE, StorePoint.NONE);
+                1,
+                1,
+                deployment,
+                "h2",
+                5,
+                1,
+                Lane.MESSAGES,
+                max,
+                0,
+                "h1",
+                address,
+                StorePoint.NONE,
+                StorePoint.NONE,
+                null,
+                0);
     }
 
     private static Handshake calling(String hostId, String target) {

@@ -180,16 +180,24 @@ public final class Fleet {
 
     /** The production limits, with these in their place. */
     public static InternalLimits limits(int pacedRounds, int groupsInProgress, long logBlocks) {
+        return limits(pacedRounds, groupsInProgress, PRODUCTION.manyAwake(), logBlocks, PRODUCTION.maxLogBytes());
+    }
+
+    public static InternalLimits limits(
+            int pacedRounds, int groupsInProgress, int manyAwake, long logBlocks, long maxLogBytes) {
         return new InternalLimits(
                 PRODUCTION.maxMessageBytes(),
                 PRODUCTION.maxSessions(),
                 pacedRounds,
                 groupsInProgress,
-                PRODUCTION.manyAwake(),
+                manyAwake,
                 logBlocks,
-                PRODUCTION.maxLogBytes(),
+                maxLogBytes,
                 PRODUCTION.laggingLogBytes(),
-                true);
+                true,
+                PRODUCTION.maxResultBytes(),
+                PRODUCTION.maxPartBytes(),
+                PRODUCTION.deferral());
     }
 
     public static InternalLimits limits(int pacedRounds, int groupsInProgress) {

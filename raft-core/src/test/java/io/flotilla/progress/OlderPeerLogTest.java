@@ -104,7 +104,9 @@ class OlderPeerLogTest {
                     own.targetHostId(),
                     own.address(),
                     own.store(),
-                    own.seen()));
+                    own.seen(),
+                    null,
+                    0));
         });
     }
 

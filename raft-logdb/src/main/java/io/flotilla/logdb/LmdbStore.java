@@ -236,11 +236,6 @@ final class LmdbStore implements OrderedStore {
                 e);
     }
 
-    /** For tests. */
-    Env<DirectBuffer> env() {
-        return env;
-    }
-
     /** Ensures that the file or the disk has space after the last page in use. Returns false if there is too little. */
     private boolean makeHeadroom(long bytes) throws LogDbException {
         long needed = bytes + OrderedStore.RESERVE_BYTES;

@@ -59,66 +59,24 @@ public record InternalLimits(
             Long.MAX_VALUE,
             Long.MAX_VALUE,
             32 << 20,
-            true);
-
-    public InternalLimits(
-            int maxMessageBytes,
-            int maxSessions,
-            int pacedRounds,
-            int groupsInProgress,
-            int manyAwake,
-            long logBlocks,
-            long maxLogBytes,
-            long laggingLogBytes,
-            boolean support) {
-        this(
-                maxMessageBytes,
-                maxSessions,
-                pacedRounds,
-                groupsInProgress,
-                manyAwake,
-                logBlocks,
-                maxLogBytes,
-                laggingLogBytes,
-                support,
-                Long.MAX_VALUE,
-                Integer.MAX_VALUE,
-                Deferral.PRODUCTION);
-    }
+            true,
+            Long.MAX_VALUE,
+            Integer.MAX_VALUE,
+            Deferral.PRODUCTION);
 
     public InternalLimits withDeferral(Deferral value) {
-        return new InternalLimits(
-                maxMessageBytes,
-                maxSessions,
-                pacedRounds,
-                groupsInProgress,
-                manyAwake,
-                logBlocks,
-                maxLogBytes,
-                laggingLogBytes,
-                support,
-                maxResultBytes,
-                maxPartBytes,
-                value);
+        return with(laggingLogBytes, support, value);
     }
 
     public InternalLimits withSupport(boolean value) {
-        return new InternalLimits(
-                maxMessageBytes,
-                maxSessions,
-                pacedRounds,
-                groupsInProgress,
-                manyAwake,
-                logBlocks,
-                maxLogBytes,
-                laggingLogBytes,
-                value,
-                maxResultBytes,
-                maxPartBytes,
-                deferral);
+        return with(laggingLogBytes, value, deferral);
     }
 
     public InternalLimits withLaggingLogBytes(long bytes) {
+        return with(bytes, support, deferral);
+    }
+
+    private InternalLimits with(long newLaggingLogBytes, boolean newSupport, Deferral newDeferral) {
         return new InternalLimits(
                 maxMessageBytes,
                 maxSessions,
@@ -127,11 +85,11 @@ public record InternalLimits(
                 manyAwake,
                 logBlocks,
                 maxLogBytes,
-                bytes,
-                support,
+                newLaggingLogBytes,
+                newSupport,
                 maxResultBytes,
                 maxPartBytes,
-                deferral);
+                newDeferral);
     }
 
     /** The size up to which waiting snapshot files cost too little to be limited. */

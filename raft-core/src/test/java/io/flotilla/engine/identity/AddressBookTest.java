@@ -72,7 +72,9 @@ class AddressBookTest {
                 "h1",
                 address,
                 new StorePoint(1, opening, 1, 1),
-                StorePoint.NONE);
+                StorePoint.NONE,
+                null,
+                0);
     }
 
     private boolean met(String host, String address) {

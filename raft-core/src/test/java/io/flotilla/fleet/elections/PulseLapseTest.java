@@ -4,7 +4,6 @@ import static io.flotilla.engine.runtime.InternalLimits.PRODUCTION;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.config.EngineConfig;
-import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.fleet.Fleet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -19,16 +18,12 @@ class PulseLapseTest {
     private final Fleet groups = Fleet.manyGroups(
             COUNT,
             EngineConfig.DEFAULT.withMaxElections(SLOTS),
-            new InternalLimits(
-                    PRODUCTION.maxMessageBytes(),
-                    PRODUCTION.maxSessions(),
+            Fleet.limits(
                     SLOTS,
                     PRODUCTION.groupsInProgress(),
                     MANY_AWAKE,
                     PRODUCTION.logBlocks(),
-                    PRODUCTION.maxLogBytes(),
-                    PRODUCTION.laggingLogBytes(),
-                    true));
+                    PRODUCTION.maxLogBytes()));
 
     private void pauseWorker() {
         groups.stage.setDelays(20);

@@ -4,7 +4,6 @@ import static io.flotilla.engine.runtime.InternalLimits.PRODUCTION;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.config.EngineConfig;
-import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.fleet.Fleet;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
@@ -19,16 +18,12 @@ class WakeAfterLapseTest {
         Fleet groups = Fleet.manyGroups(
                 600,
                 EngineConfig.DEFAULT.withMaxElections(SLOTS),
-                new InternalLimits(
-                        PRODUCTION.maxMessageBytes(),
-                        PRODUCTION.maxSessions(),
+                Fleet.limits(
                         SLOTS,
                         PRODUCTION.groupsInProgress(),
                         MANY_AWAKE,
                         PRODUCTION.logBlocks(),
-                        PRODUCTION.maxLogBytes(),
-                        PRODUCTION.laggingLogBytes(),
-                        true),
+                        PRODUCTION.maxLogBytes()),
                 olderHosts);
         groups.assertAllAcceptWrites();
         groups.stage.runFor(500);

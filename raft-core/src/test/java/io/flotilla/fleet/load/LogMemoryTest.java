@@ -5,7 +5,6 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
-import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.testkit.CounterMachine;
 import java.util.List;
@@ -24,16 +23,12 @@ class LogMemoryTest {
 
     private final Fleet groups = Fleet.manyGroups(
             GROUPS,
-            new InternalLimits(
-                    PRODUCTION.maxMessageBytes(),
-                    PRODUCTION.maxSessions(),
+            Fleet.limits(
                     PRODUCTION.pacedRounds(),
                     PRODUCTION.groupsInProgress(),
                     PRODUCTION.manyAwake(),
                     PRODUCTION.logBlocks(),
-                    LIMIT_BYTES,
-                    PRODUCTION.laggingLogBytes(),
-                    true));
+                    LIMIT_BYTES));
 
     private long mostBytes;
 

@@ -185,11 +185,6 @@ final class Journal {
         return liveBytes;
     }
 
-    /** The total size of all chunks on disk. Writer thread only. */
-    long chunkBytes() {
-        return chunks.diskBytes();
-    }
-
     /** On a full disk, commits an empty batch to free space. The caller's retry shows whether that was enough. */
     private void makeSpace() throws LogDbException {
         if (chunks.firstDead() == null && !compactor.isDue()) {
