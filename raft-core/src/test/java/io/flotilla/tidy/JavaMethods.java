@@ -4,6 +4,7 @@ import com.sun.source.tree.ClassTree;
 import com.sun.source.tree.CompilationUnitTree;
 import com.sun.source.tree.LineMap;
 import com.sun.source.tree.MethodTree;
+import com.sun.source.tree.VariableTree;
 import com.sun.source.util.JavacTask;
 import com.sun.source.util.SourcePositions;
 import com.sun.source.util.TreePathScanner;
@@ -13,13 +14,14 @@ import java.io.UncheckedIOException;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
+import javax.lang.model.element.Modifier;
 import javax.tools.JavaCompiler;
 import javax.tools.JavaFileManager;
 import javax.tools.SimpleJavaFileObject;
 import javax.tools.ToolProvider;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the methods of a Java file and their positions, with the compiler's own parser. */
+/** Finds the methods and classes of a Java file, with the compiler's own parser. */
 final class JavaMethods {
     /**
      * A method or constructor.
@@ -30,6 +32,12 @@ final class JavaMethods {
      */
     record Method(String name, int firstLine, int lastLine) {}
 
+    /** A class, without the members of its nested classes. Constants and constructors are not counted. */
+    record Type(String name, long fields, long methods) {}
+
+    final List<Method> methods = new ArrayList<>();
+    final List<Type> types = new ArrayList<>();
+
     private static final JavaCompiler COMPILER = ToolProvider.getSystemJavaCompiler();
     /** Shared, because each new one opens every jar of the class path in search of compiler plugins. */
     private static final JavaFileManager FILES = COMPILER.getStandardFileManager(null, null, null);
@@ -38,7 +46,7 @@ final class JavaMethods {
 
     private JavaMethods() {}
 
-    static List<Method> of(SourceText file) {
+    static JavaMethods of(SourceText file) {
         SimpleJavaFileObject source =
                 new SimpleJavaFileObject(URI.create("string:///Source.java"), SimpleJavaFileObject.Kind.SOURCE) {
                     @Override
@@ -48,26 +56,39 @@ final class JavaMethods {
                 };
         JavacTask task = (JavacTask) COMPILER.getTask(null, FILES, diagnostic -> {}, OPTIONS, null, List.of(source));
         SourcePositions positions = Trees.instance(task).getSourcePositions();
-        List<Method> methods = new ArrayList<>();
+        JavaMethods found = new JavaMethods();
         try {
             for (CompilationUnitTree unit : task.parse()) {
-                new Scanner(unit, positions, methods).scan(unit, null);
+                new Scanner(unit, positions, found).scan(unit, null);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return methods;
+        return found;
     }
 
     private static final class Scanner extends TreePathScanner<@Nullable Void, @Nullable Void> {
         private final CompilationUnitTree unit;
         private final SourcePositions positions;
-        private final List<Method> methods;
+        private final JavaMethods found;
 
-        Scanner(CompilationUnitTree unit, SourcePositions positions, List<Method> methods) {
+        Scanner(CompilationUnitTree unit, SourcePositions positions, JavaMethods found) {
             this.unit = unit;
             this.positions = positions;
-            this.methods = methods;
+            this.found = found;
+        }
+
+        @Override
+        public @Nullable Void visitClass(ClassTree type, @Nullable Void unused) {
+            long fields = type.getMembers().stream()
+                    .filter(member -> member instanceof VariableTree field
+                            && !field.getModifiers().getFlags().contains(Modifier.STATIC))
+                    .count();
+            long methods = type.getMembers().stream()
+                    .filter(member -> member instanceof MethodTree method && method.getReturnType() != null)
+                    .count();
+            found.types.add(new Type(type.getSimpleName().toString(), fields, methods));
+            return super.visitClass(type, null);
         }
 
         @Override
@@ -80,7 +101,7 @@ final class JavaMethods {
                 String owner = getCurrentPath().getParentPath().getLeaf() instanceof ClassTree c
                         ? c.getSimpleName() + "."
                         : "";
-                methods.add(new Method(owner + method.getName(), (int) first, (int) last));
+                found.methods.add(new Method(owner + method.getName(), (int) first, (int) last));
             }
             return super.visitMethod(method, null);
         }

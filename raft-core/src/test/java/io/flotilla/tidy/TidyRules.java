@@ -15,6 +15,8 @@ import java.util.stream.Stream;
 final class TidyRules {
     static final int MAX_FILE_LINES = 600;
     static final int MAX_METHOD_LINES = 70;
+    static final int MAX_FIELDS = 30;
+    static final int MAX_METHODS = 60;
     static final int MAX_COMMENT_COLUMNS = 120;
 
     /** The names that are allowed at the top of the repository, besides dot-files and build output. */
@@ -48,7 +50,18 @@ final class TidyRules {
                         file.path(),
                         lines + " lines of code, at most " + MAX_FILE_LINES + ": split it"));
             }
-            for (JavaMethods.Method method : JavaMethods.of(file)) {
+            JavaMethods parsed = JavaMethods.of(file);
+            for (JavaMethods.Type type : parsed.types) {
+                String place = file.path() + "#" + type.name();
+                if (type.fields() > MAX_FIELDS) {
+                    findings.add(new Finding("field-count", place, type.fields() + " fields, at most " + MAX_FIELDS));
+                }
+                if (type.methods() > MAX_METHODS) {
+                    findings.add(
+                            new Finding("method-count", place, type.methods() + " methods, at most " + MAX_METHODS));
+                }
+            }
+            for (JavaMethods.Method method : parsed.methods) {
                 long methodLines = code.count(method.firstLine(), method.lastLine());
                 if (methodLines > MAX_METHOD_LINES) {
                     findings.add(new Finding(

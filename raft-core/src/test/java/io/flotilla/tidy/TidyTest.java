@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -18,7 +17,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Reads the sources of every module. Known violations are listed in {@code tidy-exceptions.txt}, which only shrinks: a
  * line that is no longer needed also fails the test.
  */
-@Tag("slow")
 final class TidyTest {
     private static final String EXCEPTIONS = "/io/flotilla/tidy/tidy-exceptions.txt";
 
@@ -68,6 +66,15 @@ final class TidyTest {
         List<Finding> findings =
                 TidyRules.check(new SourceText("m/src/main/java/A.java", "class A {\n" + tooLong + "}\n"));
         assertThat(findings).extracting(Finding::key).containsExactly("method-length m/src/main/java/A.java#A.g");
+    }
+
+    @Test
+    void classWithTooManyFieldsOrMethodsIsFound() {
+        String fits = "class A { static int constant; A() {} class B { int b; void b() {} }"
+                + "int a;".repeat(TidyRules.MAX_FIELDS) + "void f() {}".repeat(TidyRules.MAX_METHODS);
+        assertThat(rules("m/src/main/java/A.java", fits + "}")).isEmpty();
+        assertThat(rules("m/src/main/java/A.java", fits + "int c; }")).containsExactly("field-count");
+        assertThat(rules("m/src/main/java/A.java", fits + "void g() {} }")).containsExactly("method-count");
     }
 
     @Test
