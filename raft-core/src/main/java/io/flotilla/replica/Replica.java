@@ -3,6 +3,7 @@ package io.flotilla.replica;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.Handshake;
+import io.flotilla.codec.StoredRecord;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Message;
@@ -17,6 +18,7 @@ import io.flotilla.request.ReadRequest;
 import io.flotilla.request.ReadyRequest;
 import io.flotilla.request.Request;
 import io.flotilla.request.TransferRequest;
+import io.flotilla.spi.LogSize;
 import io.flotilla.statemachine.CommandFailedException;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.List;
@@ -81,9 +83,15 @@ public final class Replica extends Scheduled {
      * @param batcher shared by the replicas of one worker
      * @param firstReadId a random number of at most 62 bits, so that a late response to an earlier process matches no
      *     read
+     * @param logSize the size of the stored log that is not replayed; null if it is unknown
      */
     public Replica(
-            ReplicaHandle handle, RaftNode raft, ReplicaServices services, ProposalBatcher batcher, long firstReadId) {
+            ReplicaHandle handle,
+            RaftNode raft,
+            ReplicaServices services,
+            ProposalBatcher batcher,
+            long firstReadId,
+            @Nullable LogSize logSize) {
         this.key = raft.key();
         this.groupId = key.groupId();
         this.replicaId = key.replicaId();
@@ -92,17 +100,17 @@ public final class Replica extends Scheduled {
         this.raft = raft;
         this.services = services;
         this.hosts = MemberHosts.of(raft.membership());
-        raft.setPeers(new MemberPeers(this, services));
+        raft.setPeers(services.linksOf(this));
         this.batcher = batcher;
         this.lastReadId = firstReadId;
         this.feed = new ApplyFeed(this, raft, handle.machine(), services);
         this.clock = GroupClock.of(this, services);
-        this.space = SpacePause.of(raft, handle, services.diskSpace());
-        this.snapshots = new Snapshots(this, raft, feed, services);
+        this.space = SpacePause.of(raft, handle, services.host().diskSpace());
+        this.snapshots = new Snapshots(this, raft, feed, services, handle.awaitsUpgrade() ? null : logSize);
         this.status = new StatusPublisher(this, raft, handle, services);
         this.lag = new LagMonitor(this, services);
         if (handle.awaitsUpgrade()) {
-            enterInstallingState(handle.statusText());
+            enterInstallingState(handle.statusText(), logSize);
         }
         publish();
     }
@@ -134,8 +142,8 @@ public final class Replica extends Scheduled {
     }
 
     /** Limits the replica to elections and replication during a snapshot restore. Call before {@link #process}. */
-    public void enterInstallingState(String why) {
-        waitingLog = new WaitingLog(handle.takeWaitingLogSize());
+    public void enterInstallingState(String why, @Nullable LogSize logSize) {
+        waitingLog = new WaitingLog(logSize == null ? new LogSize(0, 0) : logSize);
         statusOverride = why;
         feed.setPaused(true);
         raft.serving().deferElections();
@@ -156,7 +164,8 @@ public final class Replica extends Scheduled {
 
     /** The highest application version that this host can apply. */
     public int applicationVersion() {
-        return Handshake.applicationVersion(services.featuresOf(services.hostId()));
+        return Handshake.applicationVersion(
+                services.peers().featuresOf(services.host().hostId()));
     }
 
     /** Null unless the replica {@link #isInstalling}. */
@@ -191,7 +200,7 @@ public final class Replica extends Scheduled {
     /** The host of a replica of this group; empty if it is unknown. */
     public String hostOf(long replicaId) {
         // The membership omits this replica if the membership is from an older snapshot or removes this replica.
-        return replicaId == this.replicaId ? services.hostId() : hosts.hostOf(replicaId);
+        return replicaId == this.replicaId ? services.host().hostId() : hosts.hostOf(replicaId);
     }
 
     /** The leader's host; empty if no leader is known, or the membership has removed the known leader. */
@@ -514,7 +523,7 @@ public final class Replica extends Scheduled {
         }
         if (update.memberships != null) {
             hosts = MemberHosts.of(update.memberships).withNonMembersOf(hosts);
-            services.recordMemberships(key.groupId(), groupUid, update.memberships);
+            services.save(groupId, new StoredRecord.MembershipsRecord(groupId, groupUid, update.memberships));
             feed.onMemberships();
             if (handle.awaitsUpgrade() && handle.machine().isAbsent() && feed.missingVersion(Long.MAX_VALUE) == 0) {
                 handle.publishOpenable();
@@ -526,7 +535,7 @@ public final class Replica extends Scheduled {
         if (update.write != null) {
             services.save(update.write);
             if (waitingLog != null) {
-                waitingLog.add(update.write.blocks(), services);
+                waitingLog.add(update.write.blocks(), services.snapshots());
             }
         }
         for (int i = 0; i < update.ranges.size(); i++) {
@@ -542,7 +551,7 @@ public final class Replica extends Scheduled {
             offers().offer(update.snapshotsWanted.get(i), iterationNs);
         }
         if (update.snapshotOffer != null) {
-            services.fetch(this, update.snapshotOffer, hostOf(update.snapshotOffer.from()));
+            services.snapshots().fetch(this, update.snapshotOffer, hostOf(update.snapshotOffer.from()));
         }
         if (update.leftByRepair) {
             fail(
@@ -685,14 +694,16 @@ public final class Replica extends Scheduled {
         services.onLeadership(this);
     }
 
-    /** Why the replica makes no progress; otherwise "ok". */
-    String describeProgress(long nowNs) {
-        String protocol = raft.status(nowNs);
-        if (!protocol.equals("ok")) {
-            protocol += RequiredVersions.describeOldMembers(raft, services);
-        }
+    /** Why the replica makes no progress; null if it does. */
+    @Nullable
+    String describeProblem(long nowNs) {
+        String protocol = raft.problem(nowNs);
         String behind = lag.problem();
-        return behind == null ? protocol : protocol.equals("ok") ? behind : protocol + "; " + behind;
+        if (protocol == null) {
+            return behind;
+        }
+        protocol += RequiredVersions.describeOldMembers(raft, services.peers());
+        return behind == null ? protocol : protocol + "; " + behind;
     }
 
     /** Runs the periodic checks, about once a second. Returns whether the replica must be processed. */

@@ -3,10 +3,12 @@ package io.flotilla.engine.snapshot;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.RecordCodec;
+import io.flotilla.codec.StoredRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.log.PendingWrites;
 import io.flotilla.engine.routing.RequestRouter;
+import io.flotilla.engine.runtime.HostThreads;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Control;
 import io.flotilla.engine.worker.GroupEvents;
@@ -22,11 +24,13 @@ import io.flotilla.replica.FailedRestore;
 import io.flotilla.replica.GroupWork;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.replica.ReplicaPhase;
 import io.flotilla.replica.ReplicaServices;
 import io.flotilla.replica.WaitingLog;
 import io.flotilla.report.GroupLog;
 import io.flotilla.snapshot.SnapshotHeader;
 import io.flotilla.snapshot.SnapshotMeter;
+import io.flotilla.spi.LogSize;
 import io.flotilla.spi.WriteBatch;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,7 +61,7 @@ public final class SnapshotInstaller {
     /** Starts the temporary replica. */
     @FunctionalInterface
     public interface TemporaryReplicas {
-        void start(ReplicaHandle handle, InitialState from, String text);
+        void start(ReplicaHandle handle, InitialState from, String text, @Nullable LogSize logSize);
     }
 
     private static final class Install {
@@ -85,7 +89,7 @@ public final class SnapshotInstaller {
         }
     }
 
-    private final SnapshotResources transfers;
+    private final HostThreads threads;
     private final GroupEvents events;
     private final ActiveReplicas groups;
     private final StartingReplicas starting;
@@ -97,7 +101,7 @@ public final class SnapshotInstaller {
     private final TreeMap<Long, Install> byGroup = new TreeMap<>();
 
     public SnapshotInstaller(
-            SnapshotResources transfers,
+            HostThreads threads,
             GroupEvents events,
             ActiveReplicas groups,
             StartingReplicas starting,
@@ -106,7 +110,7 @@ public final class SnapshotInstaller {
             SnapshotScheduler snapshotScheduler,
             TemporaryReplicas temporaryReplicas,
             RequestRouter router) {
-        this.transfers = transfers;
+        this.threads = threads;
         this.events = events;
         this.groups = groups;
         this.writes = writes;
@@ -118,11 +122,11 @@ public final class SnapshotInstaller {
     }
 
     GroupLog groupLog() {
-        return services.groupLog();
+        return services.host().groupLog();
     }
 
     private @Nullable Install remove(long groupId) {
-        starting.installing.remove(groupId);
+        starting.setInstalling(groupId, false);
         return byGroup.remove(groupId);
     }
 
@@ -135,27 +139,27 @@ public final class SnapshotInstaller {
             install.failed = earlier.failed;
             earlier.failed.onReplaced();
         }
-        starting.installing.add(record.groupId());
+        starting.setInstalling(record.groupId(), true);
         replica.takeRepeatable().forEach(router::dispatch);
         replica.failPending(new FlotillaException.Unavailable(
                 Outcome.UNKNOWN, replica.key() + " " + statusText(install.record) + "; try again", null));
         replica.handle().machine().stopSaving();
         replica.snapshots().supersede();
-        replica.handle().publishRole("installing", statusText(install.record));
+        replica.handle().publishPhase(ReplicaPhase.INSTALLING, statusText(install.record));
         onWorkEnded();
     }
 
     /** Continues the install of an earlier run, whose file has turned out to be unusable. */
-    public void resume(ReplicaHandle handle, InitialState from) {
+    public void resume(ReplicaHandle handle, InitialState from, @Nullable LogSize logSize) {
         SnapshotRecord record = Objects.requireNonNull(handle.snapshot());
-        temporaryReplicas.start(handle, from, statusText(record));
+        temporaryReplicas.start(handle, from, statusText(record), logSize);
         Replica temporary = groups.find(record.groupId());
         if (temporary != null) {
             Install install = new Install(temporary, null, record);
             install.writing = true;
             install.next = from;
             byGroup.put(record.groupId(), install);
-            starting.installing.add(record.groupId());
+            starting.setInstalling(record.groupId(), true);
             recover(install, from);
         }
     }
@@ -194,9 +198,9 @@ public final class SnapshotInstaller {
                 new WriteBatch.RecordWrite(RecordKeys.snapshotKey(key.groupId()), RecordCodec.encode(snapshot));
         WaitingLog waiting = install.replica.waitingLog();
         if (waiting != null && !install.replica.raft().lacks(snapshot.index(), snapshot.term())) {
-            install.replica.handle().restoreWaitingLogSize(waiting.size());
+            LogSize kept = waiting.size();
             writes.add(recordWrite);
-            writes.whenDurable(() -> onReplaced(install, last.withAppliedIndex(snapshot.index())));
+            writes.whenDurable(() -> onReplaced(install, last.withAppliedIndex(snapshot.index()), kept));
             return;
         }
         HardState known = last.hardState();
@@ -214,14 +218,15 @@ public final class SnapshotInstaller {
                 List.of(),
                 0,
                 new LogStart(snapshot.index(), snapshot.term())));
-        services.recordMemberships(key.groupId(), snapshot.groupUid(), memberships);
+        services.save(
+                key.groupId(), new StoredRecord.MembershipsRecord(key.groupId(), snapshot.groupUid(), memberships));
         writes.add(recordWrite);
         TermRuns terms = new TermRuns(snapshot.index(), snapshot.term());
         InitialState next = new InitialState(hardState, terms, writeId, memberships, snapshot.index());
-        writes.whenDurable(() -> onReplaced(install, next));
+        writes.whenDurable(() -> onReplaced(install, next, null));
     }
 
-    private void onReplaced(Install install, InitialState next) {
+    private void onReplaced(Install install, InitialState next, @Nullable LogSize keptLog) {
         ReplicaHandle handle = install.replica.handle();
         SnapshotRecord before = handle.snapshot();
         handle.publishSnapshot(install.record);
@@ -235,13 +240,13 @@ public final class SnapshotInstaller {
             return;
         }
         install.next = next;
-        temporaryReplicas.start(handle, next, statusText(install.record));
+        temporaryReplicas.start(handle, next, statusText(install.record), keptLog);
         recover(install, next);
     }
 
     private void recover(Install install, InitialState next) {
         install.refused =
-                !transfers.submitRecovery(new Recovery(install.replica.handle(), next, events, new SnapshotMeter()));
+                !threads.runRestore(new Recovery(install.replica.handle(), next, events, new SnapshotMeter()));
     }
 
     /** Restores a state machine from the snapshot. */
@@ -334,13 +339,13 @@ public final class SnapshotInstaller {
     /** Called when the log store has failed, so no install will finish. */
     public void onFenced(String reason) {
         byGroup.values().forEach(install -> {
-            install.replica.handle().publishRole("failed", "failed: " + reason);
+            install.replica.handle().publishFailure(reason);
+            starting.setInstalling(install.record.groupId(), false);
             Control.Stop stop = install.stop;
             if (stop != null) {
                 services.runCallback(() -> stop.done().complete(null));
             }
         });
         byGroup.clear();
-        starting.installing.clear();
     }
 }

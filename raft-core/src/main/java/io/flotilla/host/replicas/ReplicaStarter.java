@@ -42,6 +42,7 @@ import io.flotilla.rsm.StateDamage;
 import io.flotilla.rsm.TimerState;
 import io.flotilla.rsm.WitnessMachine;
 import io.flotilla.snapshot.SnapshotMeter;
+import io.flotilla.spi.LogSize;
 import io.flotilla.spi.WriteBatch.RecordWrite;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
@@ -84,7 +85,7 @@ public final class ReplicaStarter {
         this.config = config;
         this.engine = engine;
         this.catalog = catalog;
-        this.unread = new UnreadCommands(engine, catalog);
+        this.unread = new UnreadCommands(engine.threads(), engine.workers(), catalog);
         this.machines = new MachineOpener(
                 engine.snapshots(),
                 directories,
@@ -113,7 +114,7 @@ public final class ReplicaStarter {
         if (engine.destroyedGroups().contains(group.groupId())) {
             throw new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, group.groupId());
         }
-        String failure = engine.fatalFailure();
+        String failure = engine.health().fatalFailure();
         if (failure != null) {
             throw hostDisabledError(config.hostId(), failure);
         }
@@ -295,7 +296,7 @@ public final class ReplicaStarter {
             ReplicaHandle handle = createHandle(
                     entry.settings, entry.group, new ReplicaMachine(new NoMachine(factory.kind(), quarantine), 0));
             handle.restoreTerm(state.hardState().term());
-            return new Prepared(entry, new Control.Start(handle, state, null, List.of(), List.of(), quarantine));
+            return new Prepared(entry, new Control.Start(handle, state, null, List.of(), List.of(), null, quarantine));
         }
         // The stored commit index is only a hint, so the newest version in the log may be in force.
         int required = state.memberships()
@@ -364,15 +365,21 @@ public final class ReplicaStarter {
         ReplicaHandle handle = createHandle(group, entry.group, new ReplicaMachine(none, covered));
         handle.restoreTerm(state.hardState().term());
         TermRuns log = state.terms();
-        handle.restoreWaitingLogSize(RetainedLog.sizeOrEstimate(
-                catalog.store().sizeOf(entry.key(), log.lastIndex()), log.lastIndex() - log.firstIndex() + 1));
+        LogSize size = RetainedLog.sizeOrEstimate(
+                catalog.store().sizeOf(entry.key(), log.lastIndex()), log.lastIndex() - log.firstIndex() + 1);
         if (snapshot != null) {
             handle.publishSnapshot(snapshot);
         }
         return new Prepared(
                 entry,
                 new Control.Start(
-                        handle, state.withAppliedIndex(covered), null, settingsWrites(entry, handle), waitFor, null));
+                        handle,
+                        state.withAppliedIndex(covered),
+                        null,
+                        settingsWrites(entry, handle),
+                        waitFor,
+                        size,
+                        null));
     }
 
     private static List<RecordWrite> settingsWrites(ReplicaCatalog.Entry entry, ReplicaHandle handle) {
@@ -417,7 +424,10 @@ public final class ReplicaStarter {
         MachineOpener.close(entry.key(), machine::close);
         // Record the install first, so that a half-restored state machine is not trusted after a crash.
         SnapshotRecord installing = snapshot.withInstalling(true);
-        engine.await(engine.workers().saveRecord(snapshot.groupId(), snapshotRecordWrite(installing)), RECORD_TIMEOUT);
+        engine.threads()
+                .await(
+                        engine.workers().saveRecord(snapshot.groupId(), snapshotRecordWrite(installing)),
+                        RECORD_TIMEOUT);
         entry.snapshot = installing;
         return machines.open(entry.group, factory, installing, meter, stop);
     }
@@ -567,8 +577,7 @@ public final class ReplicaStarter {
         unread.clear(entry, handle.machine());
         unread.watch(entry, handle.machine());
         handle.restoreRetainedLog(entry.retainedLog);
-        handle.restoreAppliedLogSize(
-                catalog.store().sizeOf(entry.key(), handle.machine().appliedIndex()));
+        LogSize applied = catalog.store().sizeOf(entry.key(), handle.machine().appliedIndex());
         TimerState timers = handle.machine().timers();
         if (timers != null) {
             timers.setClockRecord(entry.clock);
@@ -604,7 +613,8 @@ public final class ReplicaStarter {
             }
         }
         return new Prepared(
-                entry, new Control.Start(handle, state, firstWrite, records, awaitedHosts(entry, state), null));
+                entry,
+                new Control.Start(handle, state, firstWrite, records, awaitedHosts(entry, state), applied, null));
     }
 
     private List<String> awaitedHosts(ReplicaCatalog.Entry entry, InitialState state) {
