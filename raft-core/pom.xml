@@ -117,8 +117,8 @@
                     <param>io.flotilla.raft.*Properties</param>
                     <param>io.flotilla.transcript.ScenarioTest</param>
                   </targetTests>
-                  <!-- Its seeds would run for minutes against every mutant. -->
-                  <excludedTestClasses><param>io.flotilla.raft.ProtocolProperties</param><param>io.flotilla.raft.PlantedMistakeTest</param></excludedTestClasses>
+                  <!-- Their seeds would run for minutes against every mutant. -->
+                  <excludedTestClasses><param>io.flotilla.raft.ProtocolProperties</param><param>io.flotilla.raft.LongHistoryProperties</param><param>io.flotilla.raft.PlantedMistakeTest</param></excludedTestClasses>
                   <argLine>${flotilla.jvm.flags} ${flotilla.test.flags} -Dproject.basedir=${project.basedir}</argLine>
                   <threads>2</threads>
                   <timestampedReports>false</timestampedReports>

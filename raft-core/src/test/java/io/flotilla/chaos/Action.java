@@ -18,7 +18,7 @@ public record Action(Kind kind, int replica, int argument) {
         REPLICA,
         /** The first replica, from the action's own on, that considers itself the leader. */
         LEADER,
-        /** All replicas, by a fixed sequence of other actions; see {@link StartingStates}. */
+        /** All replicas, by a fixed sequence of other actions that begins in any state; see {@link StartingStates}. */
         GROUP
     }
 
@@ -34,7 +34,7 @@ public record Action(Kind kind, int replica, int argument) {
     }
 
     public enum Kind {
-        /** Elects the replica, and lets it commit an entry. */
+        /** Elects the replica unless it leads, as each of these kinds does first. All replicas catch up. */
         START_ELECTED(Actor.GROUP, Argument.NONE),
         /** Elects the replica, which has just appended the joint entry that swaps the roles of the peers. */
         START_JOINING(Actor.GROUP, Argument.PEERS),
@@ -44,6 +44,12 @@ public record Action(Kind kind, int replica, int argument) {
         START_COMPACTED(Actor.GROUP, Argument.PEER),
         /** Elects the replica, which stores entries alone. The others elect the peer, and commit other entries. */
         START_DIVERGED(Actor.GROUP, Argument.PEER),
+        /** As {@link #START_DIVERGED}, but both logs end at the same index. */
+        START_TIED(Actor.GROUP, Argument.PEER),
+        /** As {@link #START_DIVERGED}, but the peer's log becomes the longer one. */
+        START_OVERTAKEN(Actor.GROUP, Argument.PEER),
+        /** Elects the replica, which finds out where the peer's log matches. The entries for it are in flight. */
+        START_PROBED(Actor.GROUP, Argument.PEER),
         /** Elects the replica, which holds a lease. */
         START_LEASED(Actor.GROUP, Argument.NONE),
         /** Elects the replica, and commits an entry that enables leases. The peer misses that entry. */
@@ -63,6 +69,10 @@ public record Action(Kind kind, int replica, int argument) {
         DISCONNECT(Actor.RECEIVER, Argument.PEER),
         /** Queues a copy of the oldest message of a link. The copy arrives after newer messages. */
         DUPLICATE(Actor.RECEIVER, Argument.PEER),
+        /** Keeps the oldest message of a link in flight until {@link #DELIVER_DELAYED}. All others overtake it. */
+        DELAY(Actor.RECEIVER, Argument.PEER),
+        /** Delivers the oldest delayed message of a link. */
+        DELIVER_DELAYED(Actor.RECEIVER, Argument.PEER),
 
         /** Makes the oldest pending log write durable. */
         SYNC(Actor.REPLICA, Argument.NONE),

@@ -29,8 +29,9 @@ class ScheduleCoverageTest {
             }
         };
         Random random = new Random(Long.getLong("property.seed", 1));
+        Guarantee[] guarantees = Guarantee.values();
         for (int i = 0; i < 300; i++) {
-            Schedule schedule = new ScheduleGenerator(random, i % 2 == 0).generate();
+            Schedule schedule = new ScheduleGenerator(random, guarantees[i % guarantees.length]).generate();
             assertThat(Schedule.parse(schedule.script())).isEqualTo(schedule);
             schedule.actions().forEach(new ScheduleRun(schedule, Set.of(), recorder)::perform);
             schedule.actions().forEach(action -> actions.add(action.kind()));

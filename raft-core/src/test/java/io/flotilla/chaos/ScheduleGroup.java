@@ -12,6 +12,7 @@ import io.flotilla.raft.RoleKind;
 import io.flotilla.testkit.SeededRandom;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -30,6 +31,9 @@ final class ScheduleGroup {
     /** The messages in flight, by sender and receiver. */
     private final List<ArrayDeque<Message>> links = new ArrayList<>();
 
+    /** The delayed messages, by sender and receiver. */
+    private final List<ArrayDeque<Message>> delayed = new ArrayList<>();
+
     private final boolean[] lacksCredit = new boolean[IDS * IDS];
 
     ScheduleGroup(Schedule schedule, Checks checks) {
@@ -37,6 +41,7 @@ final class ScheduleGroup {
         this.checks = checks;
         while (links.size() < IDS * IDS) {
             links.add(new ArrayDeque<>());
+            delayed.add(new ArrayDeque<>());
         }
         Membership initial = membership(schedule.roles());
         initial.members().keySet().forEach(id -> start(id, initial, initial.isWitness(id)));
@@ -137,8 +142,26 @@ final class ScheduleGroup {
         return null;
     }
 
+    /** The leader with the highest term. */
+    @Nullable
+    ProtocolNode newestLeader() {
+        return started().stream()
+                .filter(node -> !node.isRemoved() && node.raft().role() == RoleKind.LEADER)
+                .max(Comparator.comparingLong(node -> node.raft().term()))
+                .orElse(null);
+    }
+
+    boolean usesLeases() {
+        return started().stream()
+                .anyMatch(node -> node.raft().membership().features().leaseMs() > 0);
+    }
+
     ArrayDeque<Message> link(long from, long to) {
         return links.get(indexOf(from, to));
+    }
+
+    ArrayDeque<Message> delayed(long from, long to) {
+        return delayed.get(indexOf(from, to));
     }
 
     /** Returns whether the link has credit now. */

@@ -30,7 +30,7 @@ public final class ScheduleReport implements AroundPropertyHook {
     @Override
     public PropertyExecutionResult aroundProperty(PropertyLifecycleContext context, PropertyExecutor property) {
         Integer search = Integer.getInteger(Schedules.SEARCH_PROPERTY);
-        if (search != null && context.attributes().shrinking().orElse(ShrinkingMode.FULL) != ShrinkingMode.OFF) {
+        if (search != null) {
             context.attributes().setTries(search);
         }
         Integer tries = Integer.getInteger(Schedules.TRIES_PROPERTY);

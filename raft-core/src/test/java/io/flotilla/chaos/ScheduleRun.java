@@ -13,7 +13,9 @@ import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.raft.Support;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -31,12 +33,12 @@ public final class ScheduleRun {
     private static final KnownStores STORES = ProtocolCluster.stores(1, 2, 3, 4, 5);
 
     /** What a replica can do. Asking its protocol would replay its deferred inputs, which change none of these. */
-    private record Abilities(boolean timeOut, boolean propose, boolean save, boolean install) {}
+    private record Abilities(boolean timeOut, boolean propose, boolean save, boolean install, boolean support) {}
 
     private final SafetyChecks checks;
-    private final Checks all;
     private final ScheduleGroup group;
     private final ScheduleSnapshots snapshots;
+    private final StartingStates starts = new StartingStates(this);
 
     private final Set<Situation> reached = EnumSet.noneOf(Situation.class);
 
@@ -53,19 +55,21 @@ public final class ScheduleRun {
     /** @param observer sees every event, also without a guarantee to check */
     ScheduleRun(Schedule schedule, Set<Guarantee> guarantees, Checks observer) {
         checks = new SafetyChecks(ScheduleGroup.membership(schedule.roles()), guarantees);
-        Checks reads = guarantees.contains(Guarantee.LINEARIZABLE_READS)
-                ? new AllChecks(new ReadChecks(checks.quorums()), new LeaseChecks(checks))
-                : Checks.NONE;
-        all = guarantees.isEmpty()
-                ? observer
-                : new AllChecks(
-                        checks,
-                        new ElectionChecks(checks),
-                        new MembershipChecks(checks),
-                        new SnapshotChecks(checks),
-                        reads,
-                        Situation.recorder(reached),
-                        observer);
+        List<Checks> rules = new ArrayList<>();
+        if (!guarantees.isEmpty()) {
+            rules.addAll(List.of(checks, new ElectionChecks(checks), Situation.recorder(reached)));
+        }
+        if (guarantees.contains(Guarantee.LEADER_COMPLETENESS)) {
+            rules.addAll(List.of(new MatchChecks(checks), new MembershipChecks(checks)));
+        }
+        if (guarantees.contains(Guarantee.LOG_MATCHING)) {
+            rules.add(new SnapshotChecks(checks));
+        }
+        if (guarantees.contains(Guarantee.LINEARIZABLE_READS)) {
+            rules.addAll(List.of(new ReadChecks(checks.quorums()), new LeaseChecks(checks)));
+        }
+        rules.add(observer);
+        Checks all = new AllChecks(rules.toArray(Checks[]::new));
         group = new ScheduleGroup(schedule, all);
         snapshots = new ScheduleSnapshots(all);
         defers = schedule.has(Schedule.Setting.DEFERRAL);
@@ -102,7 +106,8 @@ public final class ScheduleRun {
                         node.raft().nextDeadlineNs() != Long.MAX_VALUE,
                         node.raft().canPropose(),
                         snapshots.canSave(node),
-                        snapshots.canInstall(node));
+                        snapshots.canInstall(node),
+                        !node.raft().support().reliesOnPulses());
                 if (defers && !snapshots.canInstall(node)) {
                     node.trySteady();
                 }
@@ -117,7 +122,7 @@ public final class ScheduleRun {
         }
         node.observeClock();
         switch (action.kind().actor) {
-            case GROUP -> new StartingStates(this).reach(action);
+            case GROUP -> starts.reach(action);
             case RECEIVER -> performOnLink(action, node, linkOf(action));
             case REPLICA -> performOnReplica(action, node);
             case LEADER -> performOnLeader(action, node);
@@ -158,7 +163,8 @@ public final class ScheduleRun {
             case SWEEP -> node.hasDeferred();
             case CAMPAIGN, ELECTION_DUE -> raft.role() != RoleKind.LEADER;
             case ASK_FOR_LEADER -> raft.leaderId() == 0;
-            case LEADER_LOST, SUPPORT, LAPSE -> raft.role() != RoleKind.LEADER && raft.leaderId() != 0;
+            case LEADER_LOST, LAPSE -> followsALeader(raft);
+            case SUPPORT -> followsALeader(raft) && can.support;
             case READ -> node.config().mayCampaign(); // a witness serves no reads
             case COMPACT -> can.save;
             case INSTALL -> can.install;
@@ -170,17 +176,23 @@ public final class ScheduleRun {
         };
     }
 
+    private static boolean followsALeader(RaftNode raft) {
+        return raft.role() != RoleKind.LEADER && raft.leaderId() != 0;
+    }
+
     private static boolean isOtherMember(ProtocolNode node, long id) {
         return id != node.id() && node.raft().membership().members().containsKey(id);
     }
 
     ArrayDeque<Message> linkOf(Action action) {
-        return group.link(action.replica(), action.argument());
+        return action.kind() == Action.Kind.DELIVER_DELAYED
+                ? group.delayed(action.replica(), action.argument())
+                : group.link(action.replica(), action.argument());
     }
 
     private void performOnLink(Action action, ProtocolNode receiver, ArrayDeque<Message> link) {
         switch (action.kind()) {
-            case DELIVER -> receiver.step(link.removeFirst());
+            case DELIVER, DELIVER_DELAYED -> receiver.step(link.removeFirst());
             case DELIVER_NEWEST -> receiver.step(link.removeLast());
             case DELIVER_ALL -> {
                 receiver.gather(true);
@@ -192,6 +204,7 @@ public final class ScheduleRun {
             }
             case DROP -> link.removeFirst();
             case DUPLICATE -> link.addLast(link.getFirst());
+            case DELAY -> group.delayed(action.replica(), action.argument()).addLast(link.removeFirst());
             case DISCONNECT -> {
                 link.clear();
                 ProtocolNode sender = group.running(action.replica());

@@ -38,14 +38,17 @@ final class ScheduleTrace {
         String peer = "replica " + argument;
         return "replica " + node.id() + " "
                 + switch (action.kind()) {
-                    case START_ELECTED -> "is elected";
-                    case START_JOINING -> "is elected, and appends a joint entry that swaps " + digits(argument);
-                    case START_JOINT -> "is elected, and all store a joint entry that swaps " + digits(argument);
-                    case START_COMPACTED -> "is elected, and compacts entries that " + peer + " lacks";
+                    case START_ELECTED -> "leads, and all catch up";
+                    case START_JOINING -> "leads, and appends a joint entry that swaps " + digits(argument);
+                    case START_JOINT -> "leads, and all store a joint entry that swaps " + digits(argument);
+                    case START_COMPACTED -> "leads, and compacts entries that " + peer + " lacks";
                     case START_DIVERGED -> "stores entries alone, while " + peer + " replaces it as leader";
-                    case START_LEASED -> "is elected, and gets a lease of " + ScheduleRun.LEASES_MS[0] + " ms";
-                    case START_LEASE_MISSED -> "is elected, and enables leases without " + peer;
-                    case START_SUPPORTED -> "is elected, relies on pulses, and has sent " + peer + " entries";
+                    case START_TIED -> "stores entries alone, while " + peer + " commits as many others";
+                    case START_OVERTAKEN -> "stores an entry alone, while " + peer + " commits several others";
+                    case START_PROBED -> "leads, and probes the log of " + peer;
+                    case START_LEASED -> "leads, and gets a lease of " + ScheduleRun.LEASES_MS[0] + " ms";
+                    case START_LEASE_MISSED -> "leads, and enables leases without " + peer;
+                    case START_SUPPORTED -> "leads, relies on pulses, and has sent " + peer + " entries";
                     case SWEEP -> "replays its deferred inputs";
                     case DELIVER -> "receives " + describe(run.linkOf(action).getFirst());
                     case DELIVER_NEWEST ->
@@ -53,6 +56,9 @@ final class ScheduleTrace {
                     case DELIVER_ALL ->
                         "receives " + run.linkOf(action).size() + ", up to "
                                 + describe(run.linkOf(action).getLast());
+                    case DELAY -> "will get late " + describe(run.linkOf(action).getFirst());
+                    case DELIVER_DELAYED ->
+                        "receives late " + describe(run.linkOf(action).getFirst());
                     case DROP -> "misses " + describe(run.linkOf(action).getFirst());
                     case DISCONNECT -> "loses its connection from replica " + action.replica();
                     case DUPLICATE ->

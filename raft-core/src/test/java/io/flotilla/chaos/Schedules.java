@@ -17,21 +17,13 @@ public final class Schedules {
 
     private Schedules() {}
 
-    public static Arbitrary<Schedule> any() {
-        return generated(false);
-    }
-
-    /** Schedules with many reads and leases. */
-    public static Arbitrary<Schedule> withReads() {
-        return generated(true);
-    }
-
-    private static Arbitrary<Schedule> generated(boolean stressesReads) {
+    /** Schedules that often endanger the guarantee. */
+    public static Arbitrary<Schedule> against(Guarantee guarantee) {
         String script = System.getProperty(REPLAY_PROPERTY);
         return script != null
                 ? Arbitraries.just(Schedule.parse(script))
                 : Arbitraries.fromGenerator(
-                        random -> new ShrinkableSchedule(new ScheduleGenerator(random, stressesReads).generate()));
+                        random -> new ShrinkableSchedule(new ScheduleGenerator(random, guarantee).generate()));
     }
 
     /** Whether the protocol performs all actions without an exception. */

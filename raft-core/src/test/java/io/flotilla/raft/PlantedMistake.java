@@ -15,40 +15,51 @@ import javax.tools.ToolProvider;
 enum PlantedMistake {
     SECOND_VOTE(
             "electionSafety",
+            1,
             new Edit("Election", "(raft.vote() == 0 && raft.leaderId() == 0)", "raft.leaderId() == 0"),
             new Edit("Raft", "Invariants.check(vote == 0 || vote == candidate,", "Invariants.check(true,")),
     NO_LOG_CHECK_IN_A_VOTE(
             "leaderCompleteness",
+            1,
             new Edit("RaftLog", "return lastTerm > lastTerm() ||", "return true || lastTerm > lastTerm() ||")),
     COMMIT_OF_AN_OLD_TERM(
             "leaderCompleteness",
+            1,
             new Edit("Leader", "index > log.commit() && log.termAt(index) == raft().term()", "index > log.commit()")),
     ACKNOWLEDGEMENT_BEFORE_THE_SYNC(
             "leaderCompleteness",
+            1,
             new Edit("Outbox", "if (message instanceof ReplicateAck || message instanceof", "if (message instanceof")),
     EARLY_READ(
             "linearizableReads",
+            1,
             new Edit("LeaderReads", "rounds.confirm(confirmed);", "rounds.confirm(rounds.sequence());")),
     NO_CHECK_OF_THE_PREVIOUS_TERM(
             "logMatching",
+            1,
             new Edit(
                     "Follower",
                     "log.termAt(message.previousIndex()) != message.previousTerm()",
                     "message.previousIndex() > log.lastIndex()")),
     APPLY_BEFORE_THE_COMMIT(
             "stateMachineSafety",
+            1,
             new Edit("RaftLog", "return Math.min(commit, memory.durableIndex());", "return memory.durableIndex();")),
     JOINT_ELECTION_WITHOUT_THE_OLD_VOTERS(
             "electionSafety",
+            1,
             new Edit("Tally", "replicas.incoming(), replicas.outgoing())", "replicas.incoming(), new int[0])")),
     NO_CHECK_OF_A_SNAPSHOTS_TERM(
             "logMatching",
+            1,
             new Edit("RaftLog", "index > commit && termAt(index) != term", "index > commit && index > lastIndex()")),
     DEFERRED_ACKNOWLEDGEMENT_BEFORE_THE_SYNC(
             "leaderCompleteness",
+            1,
             new Edit("DeferredInputs", "blockCount - (lastWriteId - durableWriteId);", "blockCount;")),
     DEFERRED_ACKNOWLEDGEMENT_AFTER_A_TRUNCATION(
             "leaderCompleteness",
+            9,
             new Edit(
                     "Outbox",
                     "hold(heldForWrite, new Held(ack, writeId));",
@@ -63,6 +74,7 @@ enum PlantedMistake {
                     "private boolean hasUnflushed; ArrayList<Message> wasDeferred = new ArrayList<>();")),
     VOTE_WITHOUT_THE_DEFERRED_ENTRIES(
             "leaderCompleteness",
+            26,
             new Edit(
                     "Election",
                     "raft.log().isUpToDate(message.lastIndex(), message.lastTerm());\n        if (granted)",
@@ -77,21 +89,37 @@ enum PlantedMistake {
                     "raft.onDeferredContact(leaderId, term, heardNs);",
                     "raft.onDeferredContact(leaderId, term, heardNs); raft.justAdopted = lastIndex - raft.log().lastIndex();")),
     LEASE_OF_AN_UNINFORMED_VOTER(
-            "linearizableReads", new Edit("LeaderLease", "answered[i] = informed[i] && ", "answered[i] = ")),
-    LEASE_AFTER_A_TRANSFER("linearizableReads", new Edit("Leader", "reads().lease.disable();", "")),
+            "linearizableReads", 6, new Edit("LeaderLease", "answered[i] = informed[i] && ", "answered[i] = ")),
+    LEASE_AFTER_A_TRANSFER("linearizableReads", 1, new Edit("Leader", "reads().lease.disable();", "")),
     LEASE_WITHOUT_A_MARGIN_FOR_DRIFT(
-            "linearizableReads", new Edit("LeaderLease", "durationNs - durationNs / 10", "durationNs"));
+            "linearizableReads", 1, new Edit("LeaderLease", "durationNs - durationNs / 10", "durationNs")),
+    LEASE_FROM_THE_ANSWER(
+            "linearizableReads",
+            9,
+            new Edit("LeaderLease", "heldSinceNs = roundSentNs;", "heldSinceNs = raft.leaseClock().nowNs();")),
+    DEFERRED_APPEND_AFTER_AN_OLD_TAIL("logMatching", 3, new Edit("DeferredInputs", "&& log.lastTerm() == term", "")),
+    ACKNOWLEDGEMENT_OF_AN_OLD_TERM(
+            "leaderCompleteness",
+            5,
+            new Edit(
+                    "Raft",
+                    "if (message.term() < term) {",
+                    "if (message.term() < term && !(message instanceof Message.ReplicateAck)) {"));
 
     private record Edit(String type, String right, String wrong) {}
 
     /** The method of {@link ProtocolProperties} that must find the mistake. */
     final String property;
 
+    /** A seed with which one of the property's first schedules finds the mistake. */
+    final long seed;
+
     @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
     private final List<Edit> edits;
 
-    PlantedMistake(String property, Edit... edits) {
+    PlantedMistake(String property, long seed, Edit... edits) {
         this.property = property;
+        this.seed = seed;
         this.edits = List.of(edits);
     }
 

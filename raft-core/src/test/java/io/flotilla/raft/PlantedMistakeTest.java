@@ -8,9 +8,8 @@ import java.io.IOException;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import java.util.Properties;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,20 +25,14 @@ import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 @Tag("long")
 class PlantedMistakeTest {
     private static final int MAX_ACTIONS = 40;
-    private static final @Nullable String SEARCH = System.getProperty(Schedules.SEARCH_PROPERTY);
+    private static final String SEED_PROPERTY = "property.seed";
 
-    /** A search ends at its first failure, and about one schedule in 2,000 reaches the rarest mistake. */
-    @BeforeAll
-    static void searchLonger() {
-        System.setProperty(Schedules.SEARCH_PROPERTY, "15000");
-    }
+    private final Properties original = (Properties) System.getProperties().clone();
 
-    @AfterAll
-    static void restoreSearch() {
-        if (SEARCH == null) {
-            System.clearProperty(Schedules.SEARCH_PROPERTY);
-        } else {
-            System.setProperty(Schedules.SEARCH_PROPERTY, SEARCH);
+    @AfterEach
+    void restoreProperties() {
+        for (String name : List.of(SEED_PROPERTY, Schedules.SEARCH_PROPERTY, Schedules.REPLAY_PROPERTY)) {
+            System.getProperties().compute(name, (key, value) -> original.get(key));
         }
     }
 
@@ -47,6 +40,10 @@ class PlantedMistakeTest {
     @EnumSource
     void propertyFindsTheMistakeAndPrintsAShortScheduleThatRepeatsIt(PlantedMistake mistake, @TempDir Path directory)
             throws IOException, ClassNotFoundException {
+        // This tests the checks, so a fresh seed would only add chance. A change of the generator or the protocol can
+        // spoil the stored seed. The search then takes longer, and ends at its first failure.
+        System.setProperty(SEED_PROPERTY, Long.toString(mistake.seed));
+        System.setProperty(Schedules.SEARCH_PROPERTY, "15000");
         try (URLClassLoader planted = mistake.plant(directory)) {
             List<String> failures = failuresOf(mistake.property, planted);
 
@@ -60,13 +57,9 @@ class PlantedMistakeTest {
                     .hasSize(actions);
 
             System.setProperty(Schedules.REPLAY_PROPERTY, script);
-            try {
-                assertThat(failuresOf(mistake.property, planted)).containsExactly(report);
-                assertThat(failuresOf(mistake.property, getClass().getClassLoader()))
-                        .isEmpty();
-            } finally {
-                System.clearProperty(Schedules.REPLAY_PROPERTY);
-            }
+            assertThat(failuresOf(mistake.property, planted)).containsExactly(report);
+            assertThat(failuresOf(mistake.property, getClass().getClassLoader()))
+                    .isEmpty();
         }
     }
 
