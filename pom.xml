@@ -87,6 +87,10 @@
     <flotilla.forks>1</flotilla.forks>
     <!-- The seed of the property tests and of the log store's crash tests. .ci/run draws a new one for a release. -->
     <property.seed>1</property.seed>
+    <!-- The schedules for each shrinking property. Without a value, ProtocolProperties runs its full number. -->
+    <protocol.search>300</protocol.search>
+    <!-- The output of the quick and slow tests goes to target/surefire-reports/CLASS-output.txt. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- The profile "checks" overrides the next two properties. -->
     <flotilla.javadoc.phase>install</flotilla.javadoc.phase>
     <flotilla.errorprone/>
@@ -197,6 +201,7 @@
             <systemPropertyVariables>
               <jqwik.database>target/jqwik-database-${surefire.forkNumber}</jqwik.database>
               <property.seed>${property.seed}</property.seed>
+              <protocol.search>${protocol.search}</protocol.search>
               <fork.number>0${surefire.forkNumber}</fork.number>
               <project.basedir>${project.basedir}</project.basedir>
               <!-- These hooks allocate inside regular expressions, and AllocationMeter would blame the parser. -->
@@ -412,6 +417,8 @@
       <properties>
         <flotilla.named.tests>true</flotilla.named.tests>
         <flotilla.forks>2</flotilla.forks>
+        <protocol.search/>
+        <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
         <groups/>
         <excludedGroups/>
       </properties>
@@ -423,6 +430,7 @@
       <id>long</id>
       <properties>
         <flotilla.forks>2</flotilla.forks>
+        <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
         <groups>long</groups>
         <excludedGroups/>
       </properties>
@@ -464,6 +472,7 @@
            The campaign shares their JVM and its compiled code. Its seeds are fixed, so that a failure belongs to a change. -->
       <id>virtual</id>
       <properties>
+        <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
         <groups>long &amp; virtual</groups>
         <excludedGroups/>
         <flotilla.test.flags>-Xms2g -Xmx4g -XX:+IgnoreUnrecognizedVMOptions -XX:+NeverActAsServerClassMachine -XX:TieredStopAtLevel=4 -XX:MaxInlineLevel=5 -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000 -XX:+UseTransparentHugePages -ea</flotilla.test.flags>
@@ -507,6 +516,7 @@
       <id>sim</id>
       <properties>
         <test>SimulationCampaign</test>
+        <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
         <excludedGroups/>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
         <flotilla.named.tests>true</flotilla.named.tests>

@@ -10,9 +10,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import org.agrona.concurrent.ManyToOneConcurrentLinkedQueue;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A parked agent takes the work that it is given, even if the hand-over races with parking. Uses real threads. */
+@Tag("slow")
 class WakeTest {
     private static final int ROUNDS = 10_000;
     private static final long PAUSE_NS = 1_000;

@@ -10,9 +10,11 @@ import io.flotilla.sim.Setting;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Far more new members need a snapshot than the hosts transfer at a time, as when placement fills new hosts. */
+@Tag("slow")
 class ConcurrentSnapshotsTest {
     private static final int GROUPS = 45;
 

@@ -8,9 +8,11 @@ import io.flotilla.fleet.Fleet;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Hosts h1 to h3 share a site. Hosts h4 and h5 are 80 ms from that site and from each other. */
+@Tag("slow")
 class DistantHostsTest {
     /** Groups 1 to 6 commit in 80 ms with any leader. The other groups of h1 stay within its site. */
     @Test

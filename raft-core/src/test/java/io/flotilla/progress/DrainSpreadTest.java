@@ -3,9 +3,11 @@ package io.flotilla.progress;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.config.EngineConfig;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("slow")
 class DrainSpreadTest {
     @ParameterizedTest(name = "{0} step workers")
     @ValueSource(ints = {1, 5, 16})

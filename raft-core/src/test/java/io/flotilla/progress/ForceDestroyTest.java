@@ -6,9 +6,11 @@ import io.flotilla.config.EngineConfig;
 import io.flotilla.placement.PlacementConfig;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** No replica of a group stays unnoticed after {@code forceDestroy}. */
+@Tag("slow")
 class ForceDestroyTest {
     @Test
     void stoppedReplicaIsDeletedOrReported() {

@@ -14,11 +14,13 @@ import io.flotilla.statemachine.StateMachineKind;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The log is kept, even beyond the budget, for a member whose release cannot receive snapshots. */
+@Tag("slow")
 class OlderPeerLogTest {
     private static final int BUDGET = 4 << 20;
 

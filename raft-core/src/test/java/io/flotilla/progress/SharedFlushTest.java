@@ -8,9 +8,11 @@ import io.flotilla.fleet.HostCounter;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Groups that share a database and report their durable indexes. */
+@Tag("slow")
 class SharedFlushTest {
     private final List<HostCounter> database = new ArrayList<>();
     private int flushes;

@@ -15,10 +15,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Flow;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Events that arrive while an apply task is in flight. */
+@Tag("slow")
 class SkippedWorkTest {
     @ParameterizedTest(name = "subscribes during the sync: {0}")
     @ValueSource(booleans = {false, true})

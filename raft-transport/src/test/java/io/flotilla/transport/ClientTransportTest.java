@@ -15,9 +15,11 @@ import java.net.UnknownHostException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The contract of a client's connection, in plaintext. */
+@Tag("slow")
 class ClientTransportTest {
     private static final NettyTransportConfig PLAIN = NettyTransportConfig.loopback();
 

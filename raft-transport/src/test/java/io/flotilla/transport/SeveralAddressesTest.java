@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A host is reached at any of its addresses. Host {@code b} listens on 127.0.0.1, and host {@code wrong} on the same
  * port of 127.0.0.2, where the handshake is refused.
  */
+@Tag("slow")
 class SeveralAddressesTest {
     private static final String DEPLOYMENT = "several";
     private static final InetAddress RIGHT = address(1);

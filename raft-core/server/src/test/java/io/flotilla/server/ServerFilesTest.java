@@ -9,9 +9,11 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Properties of settings and manifests, on the seed {@code -Dproperty.seed}. */
+@Tag("slow")
 class ServerFilesTest {
     private static final List<String> LINES = List.of(
             "directory=data",

@@ -32,9 +32,11 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Entities on simulated hosts, with one group. */
+@Tag("slow")
 class EntityFaultsTest extends ShardFaults {
     private static final String BUG = "bug";
 

@@ -21,9 +21,11 @@ import java.util.Objects;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Builds that lack what another build has stored, on simulated hosts. */
+@Tag("slow")
 class EntityRollbackTest extends ShardFaults {
     private static final int KEYS = 300;
 

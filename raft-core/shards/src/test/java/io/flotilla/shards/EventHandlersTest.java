@@ -27,9 +27,11 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Typed handlers of events, on simulated hosts with one group. */
+@Tag("slow")
 class EventHandlersTest extends ShardFaults {
     @Kind("bill")
     static final class Bill extends Entity<Bill.State> {

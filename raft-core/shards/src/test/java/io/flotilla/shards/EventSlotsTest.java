@@ -13,9 +13,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** How two types of event share the slots of a server, on simulated hosts with one group. */
+@Tag("slow")
 class EventSlotsTest extends ShardFaults {
     @Test
     void hungTypeLeavesAnEighthOfTheSlotsAndStatusNamesIt() {

@@ -10,9 +10,11 @@ import io.flotilla.shards.repair.Adoption;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Calls that would need heap in proportion to their key. The simulated hosts allow 200 KB for one call. */
+@Tag("slow")
 class LargeKeyTest extends ScriptedCluster {
     private static final int TOO_MANY_ROWS = 2_000;
 

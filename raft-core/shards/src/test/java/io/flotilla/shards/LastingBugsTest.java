@@ -25,9 +25,11 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Slow handlers, many failures and a wrong build, on simulated hosts with one group. */
+@Tag("slow")
 class LastingBugsTest extends ShardFaults {
     @Kind("job")
     final class Job extends Entity<Job.State> {

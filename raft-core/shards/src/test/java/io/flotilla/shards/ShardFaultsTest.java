@@ -23,11 +23,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Resizes that meet slow links, disabled replicas, and groups that are gone. */
+@Tag("slow")
 class ShardFaultsTest extends ShardFaults {
     @Test
     void waitingBackupDoesNotStarveAReconciliation() {

@@ -15,9 +15,11 @@ import io.flotilla.fleet.RecordingSubscriber;
 import io.flotilla.sim.ClientProcess;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A client keeps its deadlines and its memory bounds, with many subscriptions and with large results. */
+@Tag("slow")
 class ClientLimitsTest {
     private final Service service = new Service((host, config) ->
             config.maxMessageBytes(8 << 20).engine(EngineConfig.DEFAULT.withMaxBytesInMemory(16 << 20)));

@@ -23,9 +23,11 @@ import java.util.TreeMap;
 import java.util.function.LongFunction;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A client that misbehaves or vanishes affects only itself, and leaves nothing behind. */
+@Tag("slow")
 class FaultyClientTest {
     private static final int MEMORY_BYTES = 16 << 20;
 

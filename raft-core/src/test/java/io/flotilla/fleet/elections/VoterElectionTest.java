@@ -13,9 +13,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Replicas that are asked for their vote while they are queued for an election of their own. */
+@Tag("slow")
 class VoterElectionTest {
     private static final int GROUPS = 1_200;
 

@@ -7,9 +7,11 @@ import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.fleet.Fleet;
 import java.util.Arrays;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The step worker of h3 pauses for 1.2 s. Once it runs again, no group has a reason for an election. */
+@Tag("slow")
 class WakeAfterLapseTest {
     private static final int SLOTS = 4;
     private static final int MANY_AWAKE = 16;

@@ -16,11 +16,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A host that has lost replicas is unready while their groups wait for it, and no longer. */
+@Tag("slow")
 class LostReplicasTest {
     /** Group 1 is on h1 to h3, which are the only placement hosts. */
     private static Fleet placed() {

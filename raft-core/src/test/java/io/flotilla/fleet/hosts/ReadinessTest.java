@@ -20,12 +20,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A host is ready only while it does its share, and its problems are worth an alert. */
+@Tag("slow")
 class ReadinessTest {
     private final Fleet fleet = Fleet.blocking(ON_DISK, (host, config) -> config.placement(true));
 

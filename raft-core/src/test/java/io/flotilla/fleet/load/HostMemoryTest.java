@@ -21,9 +21,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The guarantees of {@code maxBytesInMemory} with large commands and results. */
+@Tag("slow")
 class HostMemoryTest {
     private static final int MIB = 1 << 20;
     private static final int RESULT_BYTES = 100_000;

@@ -12,9 +12,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The log entries of all groups share one limit, whatever keeps them in memory. */
+@Tag("slow")
 class LogMemoryTest {
     private static final int GROUPS = 200;
     private static final byte[] COMMAND = new byte[10_000];

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
  * Callers that retry send several times the group's capacity. Their abandoned requests must not keep it busy forever:
  * once the load is within its capacity again, it serves every caller.
  */
+@Tag("slow")
 class OverloadTest {
     private static final int STEP_MS = 10;
     private static final long MEMORY_BYTES = 8 << 20;

@@ -22,11 +22,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Gauges report a host's pending work, and an idle host has none ({@code Invariant.BOUNDED}). */
+@Tag("slow")
 class PendingWorkGaugesTest {
     private static final Duration LONG = Duration.ofSeconds(30);
     private static final List<String> HOSTS = List.of("h1", "h2", "h3");

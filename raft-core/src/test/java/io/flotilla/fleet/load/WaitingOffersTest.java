@@ -13,9 +13,11 @@ import io.flotilla.sim.Stage;
 import io.flotilla.testkit.CounterMachine;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** h4 joins 40 groups with compacted logs, and fetches two snapshots at once. The other offers wait for a slot. */
+@Tag("slow")
 class WaitingOffersTest {
     private final Fleet fleet = Fleet.on(new Stage(4, 7, EngineConfig.DEFAULT.withStepWorkers(1)), 40);
     private final List<CompletableFuture<Membership>> added;

@@ -7,11 +7,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.model.MemberSpec;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A disk stalls while the membership change of an idle group waits for a new member. */
+@Tag("slow")
 class PendingChangeStallTest {
     private final Fleet fleet = new Fleet(ON_DISK).create(1, 3);
 

@@ -9,6 +9,7 @@ import io.flotilla.fleet.Fleet;
 import io.flotilla.model.MemberSpec;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * The log on h1 ends in an uncommitted membership that gives replica id 4 to h4. The group gives that id to h5, or to a
  * new store on h4.
  */
+@Tag("slow")
 class ReassignedIdTest {
     private static final MemberSpec VOTER = MemberSpec.voter("");
 

@@ -9,10 +9,12 @@ import io.flotilla.fleet.Fleet;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** A group moves from h1 and h2 to h3 and h4, where restoring its snapshot fails for a while. */
+@Tag("slow")
 class RestoringMemberTest {
     private static final Map<String, MemberSpec> TARGET =
             Map.of("h3", MemberSpec.voter(""), "h4", MemberSpec.voter(""));

@@ -11,11 +11,13 @@ import io.flotilla.fleet.Fleet;
 import io.flotilla.model.Membership;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A membership change that waits for a host that is down lets its group sleep. h1 leads, and h5 has never run. */
+@Tag("slow")
 class WaitingChangesTest {
     private static final Duration LONG = Duration.ofMinutes(2);
 

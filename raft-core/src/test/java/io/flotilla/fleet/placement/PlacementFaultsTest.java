@@ -17,11 +17,13 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Placement beside a host that fails. The groups start on h1 to h3, and h1 leads them. */
+@Tag("slow")
 class PlacementFaultsTest {
     private static final int GROUPS = 4;
 

@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * A preferred host that cannot lead must not block writes. Group 1 runs on h1 to h3, and starts with its leader on h1.
  */
+@Tag("slow")
 class PreferredHostFaultsTest {
     private Supplier<Set<String>> preferred = Set::of;
 

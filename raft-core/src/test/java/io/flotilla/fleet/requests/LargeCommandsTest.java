@@ -51,11 +51,13 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Commands, queries and results above the frame size. h1 leads, h2 and h3 follow, and h4 has no replica. */
+@Tag("slow")
 class LargeCommandsTest {
     private static final int LIMIT = 3 << 20;
     private static final byte[] LARGE = randomBytes(LIMIT);

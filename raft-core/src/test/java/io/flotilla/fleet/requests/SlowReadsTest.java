@@ -19,12 +19,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Group 1 is on h1 to h3, and led by h1. Its lookups take time. */
+@Tag("slow")
 class SlowReadsTest {
     private static final byte[] QUERY = ByteBuffer.allocate(4).putInt(8).array();
     private static final long HOUR_MS = 3_600_000;

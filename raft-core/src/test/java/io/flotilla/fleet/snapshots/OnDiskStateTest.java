@@ -10,11 +10,13 @@ import io.flotilla.fleet.HostCounter;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Reported durable indexes and the snapshot files of on-disk state machines. */
+@Tag("slow")
 class OnDiskStateTest {
     private final Fleet fleet = new Fleet(StateMachineKind.ON_DISK);
 

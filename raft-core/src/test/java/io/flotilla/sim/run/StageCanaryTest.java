@@ -27,12 +27,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests that the Raft checkers can fail on a {@link Stage}, also after an import, a repair or a wipe. */
+@Tag("slow")
 class StageCanaryTest {
     private static final long GROUP = 700;
     private static final Duration TIMEOUT = Duration.ofSeconds(20);

@@ -3,6 +3,7 @@ package io.flotilla.rocksdb;
 import static io.flotilla.rocksdb.Replica.key;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -12,6 +13,7 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
 /** The work of operations, in RocksDB's counts. */
+@Tag("slow")
 class CostTest extends Replicas {
     /** Starts to count this thread's work in all databases. */
     private PerfContext counts() throws RocksDBException {

@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.ReplicaKey;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The test's claims stand for calls that hang in the state machines of two replicas. One of them returns. */
+@Tag("slow")
 class SharedDeletionRetryTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2})

@@ -12,10 +12,12 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A shared store after damage and after a wrong start, on simulated hosts. */
+@Tag("slow")
 class SharedRecoveryTest {
     private final Path root;
 

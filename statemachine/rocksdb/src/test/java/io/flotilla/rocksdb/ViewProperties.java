@@ -18,9 +18,11 @@ import java.util.stream.IntStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 import org.jspecify.annotations.Nullable;
 
 /** The views against a sorted map, which uses the interfaces' default methods. */
+@Tag("slow")
 class ViewProperties {
     private static final byte[] ALPHABET = {0, 1, 0x7f, (byte) 0x80, (byte) 0xfe, (byte) 0xff};
     private static final HexFormat HEX = HexFormat.of();

@@ -11,11 +11,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A mistaken directory is not taken for a new node. */
+@Tag("slow")
 class DataDirTest extends NodesTestBase {
     private static final String NODE = "host.id = n1\nmembers = n1=127.0.0.1:7001\n";
     private static final String LOGGER = "io.flotilla.example.kv.config";

@@ -25,13 +25,11 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The server, the tool, the shards and the modules on top of them use only types that an application may use too. */
-@Tag("slow")
 class PublicApiUseTest {
     /** The engine's internal hooks for the calls of entities and of event handlers. Only the shards may use them. */
     private static final List<String> HOOK = List.of(

@@ -23,9 +23,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** On Agrona 2, in a JVM without its flag, a host, a client and the test kit name the flag and the other remedy. */
+@Tag("slow")
 class TestKitFlagTest {
     private static final List<Callable<?>> ENTRY_POINTS = List.of(
             () -> NodeHost.open(NodeHostConfig.builder(

@@ -21,10 +21,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Membership requests to a simulated host that holds the configuration. */
+@Tag("slow")
 class PlacedMembersTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 

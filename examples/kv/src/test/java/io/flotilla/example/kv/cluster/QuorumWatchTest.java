@@ -8,9 +8,11 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A check whose node is cut off while it runs. */
+@Tag("slow")
 class QuorumWatchTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final ConsistencyReport PARTIAL =

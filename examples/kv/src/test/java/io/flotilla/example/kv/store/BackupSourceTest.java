@@ -9,10 +9,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A backup reads one state, and a slow client does not make the state file grow. */
+@Tag("slow")
 class BackupSourceTest {
     private static final int VALUE_BYTES = 400_000;
     private static final int KEYS = 5;

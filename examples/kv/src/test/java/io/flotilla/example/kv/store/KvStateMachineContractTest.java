@@ -8,10 +8,12 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 
 /**
  * The key-value state machine passes the contract of on-disk state machines. The store is reopened between instances.
  */
+@Tag("slow")
 class KvStateMachineContractTest extends StateMachineContract {
     private final Map<Path, KvStore> stores = new HashMap<>();
 

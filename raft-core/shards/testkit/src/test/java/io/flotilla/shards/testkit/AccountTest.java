@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The bank as entities, in all three test kits. */
+@Tag("slow")
 class AccountTest {
     private static final Entities BANK = Entities.of(new Account());
 
@@ -73,7 +74,6 @@ class AccountTest {
                 .hasMessageContaining("a message of key \"account/rich\" threw java.lang.ArithmeticException");
     }
 
-    @Tag("slow")
     @Test
     void serversKeepARandomIdSurviveABugAndRefuseAStateMachine() {
         AtomicReference<Supplier<? extends PartitionMachine>> build = new AtomicReference<>(BANK);
