@@ -16,7 +16,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        phase: [quick, static, virtual, slow, long, spec, release-tests, examples, chaos]
+        phase: [compatibility, static, virtual, quick, slow, long, spec, release-tests, examples, chaos]
     steps:
       - uses: actions/checkout@v7
         with:
@@ -43,5 +43,11 @@ jobs:
           mkdir -p "$HOME/.m2/repository"
           sudo --preserve-env env "PATH=$PATH" "JAVA25_HOME=$JAVA_HOME_25_X64" \
             "MAVEN_OPTS=-Dmaven.repo.local=$HOME/.m2/repository" .ci/run --no-skips "--base=$BASE" "$PHASE"
+      - name: Print the output of the failed test classes
+        if: failure()
+        run: |
+          grep -rlE --include='*.txt' '<<< (FAILURE|ERROR)!' . | while read -r report; do
+            tail -v -n 500 "${report%.txt}-output.txt" || true
+          done
       - name: Let the cache read the files that root has downloaded
         run: sudo chown -R "$(id -u):$(id -g)" "$HOME/.m2"

@@ -32,4 +32,13 @@
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-statemachine</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-infrastructure</artifactId><version>${project.version}</version><scope>test</scope></dependency>
   </dependencies>
+
+  <profiles>
+    <profile>
+      <!-- .ci/run has a phase for this module's tests, so its phases "slow" and "long" skip them. -->
+      <id>tested-in-its-own-phase</id>
+      <activation><property><name>flotilla.compatibility.skip</name></property></activation>
+      <properties><skipTests>true</skipTests></properties>
+    </profile>
+  </profiles>
 </project>
