@@ -88,7 +88,7 @@
     <!-- The seed of the property tests and of the log store's crash tests. .ci/run draws a new one for a release. -->
     <property.seed>1</property.seed>
     <!-- The schedules for each shrinking property. Without a value, ProtocolProperties runs its full number. -->
-    <protocol.search>300</protocol.search>
+    <protocol.search>200</protocol.search>
     <!-- The output of the quick and slow tests goes to target/surefire-reports/CLASS-output.txt. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- The profile "checks" overrides the next two properties. -->

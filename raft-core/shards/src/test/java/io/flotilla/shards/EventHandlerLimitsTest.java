@@ -19,9 +19,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Routing, limits and health of event handlers, on simulated hosts with one group. */
+@Tag("slow")
 class EventHandlerLimitsTest extends ShardFaults {
     record State(int count) {}
 

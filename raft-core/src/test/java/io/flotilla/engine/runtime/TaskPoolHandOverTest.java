@@ -10,12 +10,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Work that is given to a pool whose workers are about to park runs exactly once. Uses real threads. Lincheck cannot
  * test this, because the workers park, and a lost wake-up shows only as a delay.
  */
+@Tag("slow")
 class TaskPoolHandOverTest {
     private static final int ROUNDS = 20_000;
     /** Nothing is done for so long only when nothing will be. */

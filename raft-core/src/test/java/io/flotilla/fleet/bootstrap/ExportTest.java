@@ -10,12 +10,14 @@ import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.StorageFullException;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** An export is as recent as the index in its result. */
+@Tag("slow")
 class ExportTest {
     @ParameterizedTest
     @EnumSource(StateMachineKind.class)

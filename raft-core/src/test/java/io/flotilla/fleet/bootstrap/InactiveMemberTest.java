@@ -13,12 +13,14 @@ import io.flotilla.placement.PlacementConfig;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Initial members that cannot become active by themselves. Group 1 runs, and 2 is new. */
+@Tag("slow")
 class InactiveMemberTest {
     private static final Map<Long, String> MEMBERS = Map.of(1L, "h1", 2L, "h2", 3L, "h3");
 

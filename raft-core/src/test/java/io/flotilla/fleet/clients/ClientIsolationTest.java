@@ -20,11 +20,13 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A server counts all that it holds for a client, and one client cannot take the memory of the others. */
+@Tag("slow")
 class ClientIsolationTest {
     private static final int MEMORY_BYTES = 16 << 20;
     private static final int DAY_MS = 86_400_000;

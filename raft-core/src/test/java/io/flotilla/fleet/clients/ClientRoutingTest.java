@@ -20,11 +20,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** How a client finds servers and leaders, and follows them through failures. */
+@Tag("slow")
 class ClientRoutingTest {
     private final Service service = new Service();
     private final Fleet fleet = service.fleet;

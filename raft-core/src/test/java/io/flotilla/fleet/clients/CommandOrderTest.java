@@ -12,9 +12,11 @@ import io.flotilla.sim.Stage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Without a fault, the commands of one thread run in the order of the calls. */
+@Tag("slow")
 class CommandOrderTest {
     private final Service service = new Service();
     private final Fleet fleet = service.fleet;

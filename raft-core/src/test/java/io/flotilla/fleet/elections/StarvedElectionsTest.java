@@ -11,9 +11,11 @@ import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A few groups on h1 to h3, and many more on h1 or h2 that need h3 or h4. A host holds two elections at a time. */
+@Tag("slow")
 class StarvedElectionsTest {
     private static final int HEALTHY = 6;
     private static final int OTHERS = 60;

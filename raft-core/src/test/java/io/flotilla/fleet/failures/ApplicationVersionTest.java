@@ -30,12 +30,14 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Hosts change their builds one at a time, and none applies a command that its build does not know. */
+@Tag("slow")
 class ApplicationVersionTest {
     /** The version of each host's build, from its next start. The default is 1. */
     private final Map<String, Integer> builds = new TreeMap<>();

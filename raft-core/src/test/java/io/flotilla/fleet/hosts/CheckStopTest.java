@@ -11,10 +11,12 @@ import io.flotilla.fleet.Fleet;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
 import java.util.SortedMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Tag("slow")
 class CheckStopTest {
     private final Fleet fleet = new Fleet(ON_DISK).create(1, 3);
 

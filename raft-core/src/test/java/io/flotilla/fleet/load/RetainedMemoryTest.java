@@ -19,9 +19,11 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Entries and results that no gauge counts must be garbage. */
+@Tag("slow")
 class RetainedMemoryTest {
     private static final int COMMANDS = 100;
 

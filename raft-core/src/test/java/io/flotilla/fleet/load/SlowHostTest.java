@@ -12,9 +12,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** One slow host must not cause refusals for groups that do not depend on it. */
+@Tag("slow")
 class SlowHostTest {
     /** A 64th of the production value, so 300 groups and 100 reads a second stand for 19,200 and 6,400. */
     private static final int SLOTS = 16;

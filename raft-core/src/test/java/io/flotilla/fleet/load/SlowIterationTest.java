@@ -12,9 +12,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A busy step worker with long iterations looks quiet at the start of each. */
+@Tag("slow")
 class SlowIterationTest {
     private static final int BUSY_GROUPS = 200;
     private static final long BLOCKED_GROUP = BUSY_GROUPS + 1;

@@ -12,10 +12,12 @@ import io.flotilla.fleet.Alarms;
 import io.flotilla.fleet.Fleet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("slow")
 class LeaderTaskTest {
     private final Alarms alarms = new Alarms();
     private final Fleet fleet = alarms.fleet.create(1, 3);

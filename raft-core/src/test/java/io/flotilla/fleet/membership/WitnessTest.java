@@ -14,11 +14,13 @@ import io.flotilla.ReplicaRole;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.model.MemberSpec;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Full replicas on h1 and h2, and a witness on h3 that joined after the log was compacted. */
+@Tag("slow")
 class WitnessTest {
     private final Fleet fleet = new Fleet(ON_DISK).create(1, 2);
 

@@ -20,12 +20,14 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Pins the names and bytes that release 0.4 uses for the library's host calls, as they pass between running hosts. A
  * rolling upgrade depends on them, so never change an expected value. {@code LogFetchTest} pins the bytes of a fetch.
  */
+@Tag("slow")
 class HostCallFormatsTest {
     /** Stands for eight random bytes: a token, a store incarnation, or a group uid that derives from one. */
     private static final String RANDOM = ".{16}";

@@ -22,9 +22,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Large messages with silent peers, slow links and little memory. A result's value counts the commands so far. */
+@Tag("slow")
 class LargeRequestsTest {
     private static final int MIB = 1 << 20;
     private static final Duration LONG = Duration.ofSeconds(100);

@@ -20,8 +20,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class ManagedSessionTest {
     private final Fleet fleet = new Fleet(IN_MEMORY).create(1, 3);
     private final ManagedSessions sessions = fleet.host(4).sessions();

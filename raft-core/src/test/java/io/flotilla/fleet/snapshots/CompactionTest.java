@@ -18,12 +18,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The log of an on-disk state machine is compacted only up to the index that every member has and the state machine has
  * synced.
  */
+@Tag("slow")
 class CompactionTest {
     private static final int COMMANDS = 50;
 

@@ -18,12 +18,14 @@ import java.util.Collections;
 import java.util.Objects;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.Options;
 import org.rocksdb.SstFileReader;
 
 /** The open of a shared store that has met damage. It starts with two groups in one table file. */
+@Tag("slow")
 class RepairTest {
     private static final int ROWS = 200;
 

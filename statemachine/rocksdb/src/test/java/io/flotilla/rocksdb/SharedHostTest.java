@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** What an operator does with a host whose groups share a store, and gets wrong. */
 @SuppressWarnings("NullAway.Init") // set by JUnit, or before each test
+@Tag("slow")
 class SharedHostTest {
     @TempDir
     private Path root;

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The disk space of a shared store. */
+@Tag("slow")
 class SharedSpaceTest {
     private static final int ROW_BYTES = 50_000;
 
@@ -77,7 +78,6 @@ class SharedSpaceTest {
     }
 
     @Test
-    @Tag("slow")
     void deletionFreesAFullDisk(@TempDir Path scratch) throws Exception {
         try (SmallDisk disk = SmallDisk.mount(scratch, 64);
                 SharedRocksDb store = SharedRocksDb.open(disk.path(), Replicas.MEMORY_BYTES);
@@ -117,7 +117,6 @@ class SharedSpaceTest {
     }
 
     @Test
-    @Tag("slow")
     void fullDiskFailsWritesKeepsReadsAndResumes(@TempDir Path scratch) throws Exception {
         try (SmallDisk disk = SmallDisk.mount(scratch, 64)) {
             try (SharedRocksDb store = SharedRocksDb.open(disk.path(), Replicas.MEMORY_BYTES);

@@ -19,11 +19,13 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.lmdbjava.Env;
 import org.lmdbjava.LmdbException;
 
+@Tag("slow")
 class KvStoreTest {
     private static final String IDENTITY = "test/n1/groups=4";
 
