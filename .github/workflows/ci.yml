@@ -16,7 +16,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        phase: [compatibility, static, virtual, quick, slow, long, spec, release-tests, examples, chaos]
+        phase: [static, virtual, compatibility, quick, slow, long, spec, release-tests, examples, chaos]
     steps:
       - uses: actions/checkout@v7
         with:
