@@ -1,5 +1,6 @@
 package io.flotilla.host.replicas;
 
+import java.util.regex.Pattern;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.RecordCodec;
@@ -40,6 +41,7 @@ import org.slf4j.LoggerFactory;
 public final class StateDirectories {
     private static final Logger LOG = LoggerFactory.getLogger(StateDirectories.class);
     private static final Duration RECORD_TIMEOUT = Duration.ofSeconds(30);
+    private static final Pattern FINAL_SLASH = Pattern.compile("(?<=[^/])/$");
 
     /** Its lock orders a deletion and the start of another replica with the same ids. */
     private static final class Location {
@@ -238,7 +240,7 @@ public final class StateDirectories {
                         key.groupId(),
                         key.replicaId(),
                         host.toString(),
-                        root.toUri().toString().replaceFirst("(?<=[^/])/$", ""),
+                        FINAL_SLASH.matcher(root.toUri().toString()).replaceFirst(""),
                         shared);
     }
 
