@@ -57,8 +57,7 @@ public enum ReplicaPhase {
             case CHECKING -> endOr(RUNNING, INSTALLING);
             case RUNNING -> endOr(INSTALLING, AWAITING_UPGRADE);
             case INSTALLING -> endOr(STARTING, AWAITING_UPGRADE);
-            // An install whose write is in flight when the host is disabled still starts its temporary replica.
-            case FAILED -> endOr(QUARANTINED, INSTALLING);
+            case FAILED -> endOr(QUARANTINED);
             case AWAITING_UPGRADE, QUARANTINED, REMOVED -> endOr();
             case STOPPING -> EnumSet.of(STOPPED, ABSENT);
         };

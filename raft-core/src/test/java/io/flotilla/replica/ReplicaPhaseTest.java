@@ -38,6 +38,12 @@ final class ReplicaPhaseTest {
     }
 
     @Test
+    void disabledReplicaInstallsNoSnapshot() {
+        assertThat(predecessorsOf(ReplicaPhase.INSTALLING))
+                .doesNotContain(ReplicaPhase.FAILED, ReplicaPhase.QUARANTINED, ReplicaPhase.REMOVED);
+    }
+
+    @Test
     void stateMachineOpensOnlyAfterItsPredecessorIsReleased() {
         assertThat(predecessorsOf(ReplicaPhase.OPENING))
                 .containsExactly(ReplicaPhase.ABSENT, ReplicaPhase.STOPPED, ReplicaPhase.AWAITING_INVITATION);

@@ -145,7 +145,9 @@ public final class SnapshotInstaller {
                 Outcome.UNKNOWN, replica.key() + " " + statusText(install.record) + "; try again", null));
         replica.handle().machine().stopSaving();
         replica.snapshots().supersede();
-        replica.handle().publishPhase(ReplicaPhase.INSTALLING, statusText(install.record));
+        if (replica.failure() == null) { // its last processing, in groups.remove, may have failed it
+            replica.handle().publishPhase(ReplicaPhase.INSTALLING, statusText(install.record));
+        }
         onWorkEnded();
     }
 
@@ -238,6 +240,9 @@ public final class SnapshotInstaller {
             remove(install.record.groupId());
             services.runCallback(() -> stop.done().complete(next));
             return;
+        }
+        if (byGroup.get(install.record.groupId()) != install) {
+            return; // the host was disabled during the write
         }
         install.next = next;
         temporaryReplicas.start(handle, next, statusText(install.record), keptLog);
