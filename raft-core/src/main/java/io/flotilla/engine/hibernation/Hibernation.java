@@ -83,7 +83,7 @@ public final class Hibernation implements ReplicaHooks {
         this.scheduler = new ElectionScheduler(pacer, groups, timers, peers, pulses);
         this.lapses = new LapseQueue(groups, timers, agreements, 2 * limits.manyAwake(), this::applyLapse);
         this.awaited = new AwaitedHosts(links, scheduler, limits.pacedRounds());
-        this.restarted = new RestartedReplicas(scheduler);
+        this.restarted = new RestartedReplicas(scheduler, links);
         this.idle = new IdleReplicas(config.hibernation(), seed, scheduler, agreements, losses, awaited, outbound);
     }
 

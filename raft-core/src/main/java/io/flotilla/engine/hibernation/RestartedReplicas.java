@@ -1,21 +1,27 @@
 package io.flotilla.engine.hibernation;
 
+import io.flotilla.engine.flow.PeerLinks;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.model.LocalInput;
+import io.flotilla.model.Membership;
 import io.flotilla.model.Message;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.replica.Replica;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * Spares a restarted replica the wait for an election timeout. It asks for its leader with a pre-vote, at its start and
- * when a peer connects. A leader then sends heartbeats. Only a member without a leader answers or asks too, and that
- * makes the group's first candidate start its election. Owned by the step worker.
+ * when a peer connects. A leader then sends heartbeats. Only a member without a leader answers or asks too. Once all
+ * voters have done so, the group's first candidate starts its election. Owned by the step worker.
  *
- * <p>Safety: the question changes no term and no vote, and the election is that of a timer that runs fast. A leader
- * stays while a quorum hears it, because those members ignore both.
+ * <p>Safety: the question changes no term and no vote, and the election is that of a timer that runs fast. A quorum of
+ * answers is not enough to skip the timeout. The silent voter may be a distant leader, or the only host whose handshake
+ * shows that another host's disk was rolled back.
  *
  * <p>Elections take the pacer's slots. The questions have no queue, so a replica asks none if its worker has many
  * others, or some that sleep.
@@ -33,8 +39,8 @@ final class RestartedReplicas {
 
         long askAtNs;
         long pauseNs;
-        /** Whether a member has answered since the last connection. */
-        boolean heard;
+        /** The members that have asked or answered. */
+        final Set<Long> leaderless = new TreeSet<>();
 
         boolean campaigns;
         int elections;
@@ -51,9 +57,11 @@ final class RestartedReplicas {
 
     private final ElectionScheduler scheduler;
     private final ActiveReplicas groups;
+    private final PeerLinks links;
     private final Map<Replica, Wait> waiting = new LinkedHashMap<>();
 
-    RestartedReplicas(ElectionScheduler scheduler) {
+    RestartedReplicas(ElectionScheduler scheduler, PeerLinks links) {
+        this.links = links;
         this.scheduler = scheduler;
         this.groups = scheduler.groups();
     }
@@ -71,7 +79,6 @@ final class RestartedReplicas {
     void onConnected(String host) {
         waiting.forEach((replica, wait) -> {
             if (replica.memberOn(host) != 0) {
-                wait.heard = false;
                 wait.askFrom(scheduler.timers().protocolNowNs());
             }
         });
@@ -81,11 +88,12 @@ final class RestartedReplicas {
     void onMessage(Replica replica, Message message) {
         Wait wait = waiting.isEmpty() ? null : waiting.get(replica);
         if (wait != null && message instanceof Message.PreVote question) {
+            wait.leaderless.add(message.from());
             long first = scheduler.firstCandidate(replica);
             wait.campaigns |= first == replica.key().replicaId()
                     || (first == question.from() && replica.raft().suspension().isBetterCandidate(question));
         } else if (wait != null && message instanceof Message.PreVoteResponse) {
-            wait.heard = true;
+            wait.leaderless.add(message.from());
             wait.campaigns |= wait.elections == 0 && scheduler.campaignsFirst(replica);
         }
     }
@@ -106,15 +114,33 @@ final class RestartedReplicas {
             Wait wait = each.getValue();
             if (wait.campaigns && tryCampaign(replica, wait, nowNs)) {
                 wait.campaigns = false;
-            } else if (!wait.heard
-                    && wait.elections == 0
+            } else if (wait.elections == 0
                     && nowNs - wait.askAtNs >= 0
+                    && expectsAnswer(replica, wait)
                     && groups.turns().tryElectOrCheck(replica)) {
                 wait.askAtNs = nowNs + wait.pauseNs;
                 wait.pauseNs *= 2;
                 groups.input(replica, new LocalInput.AskForLeader());
             }
         }
+    }
+
+    /** Asking for a host that is down would only disturb the elections of the others. */
+    private boolean expectsAnswer(Replica replica, Wait wait) {
+        long nowNs = scheduler.timers().nowNs();
+        return wait.leaderless.isEmpty()
+                || silentVoterHosts(replica, wait)
+                        .anyMatch(host -> !links.isSilent(host, replica.electionTimeoutNs(), nowNs));
+    }
+
+    private static Stream<String> silentVoterHosts(Replica replica, Wait wait) {
+        Membership membership = replica.raft().membership();
+        return membership.members().entrySet().stream()
+                .filter(member ->
+                        member.getKey() != replica.key().replicaId() && !wait.leaderless.contains(member.getKey()))
+                .filter(member -> !membership.learners().containsKey(member.getKey())
+                        || membership.outgoing().contains(member.getKey()))
+                .map(member -> member.getValue().hostId());
     }
 
     private boolean lacksLeader(Replica replica) {
@@ -129,6 +155,7 @@ final class RestartedReplicas {
     private boolean tryCampaign(Replica replica, Wait wait, long nowNs) {
         if (wait.elections == MAX_ELECTIONS
                 || !replica.raft().suspension().isWillingCandidate()
+                || silentVoterHosts(replica, wait).findAny().isPresent()
                 || (wait.elections == 0 && !scheduler.pacer().tryAcquireSlot(replica, nowNs))) {
             return false;
         }

@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.fleet.Fleet;
+import io.flotilla.sim.check.Invariant;
+import io.flotilla.testkit.InMemoryDisk;
+import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -63,6 +66,50 @@ class RestartedReplicasTest {
         IntStream.rangeClosed(1, 3).forEach(fleet::start);
 
         assertReadyPromptly();
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {40, 125})
+    void twoFollowersDeposeNoDistantLeader(long delayMs) {
+        fleet.ids().forEach(group -> fleet.await(fleet.host(1).transferLeadership(group, 1, Fleet.TIMEOUT)));
+        for (String follower : List.of("h2", "h3")) {
+            fleet.stage.setDelay("h1", follower, delayMs);
+            fleet.stage.setDelay(follower, "h1", delayMs);
+        }
+        fleet.ids().forEach(group -> fleet.await(fleet.propose(1, group, "x")));
+        long terms =
+                fleet.ids().map(group -> fleet.host(1).leader(group).term()).sum();
+
+        fleet.restart(2);
+        fleet.restart(3);
+        fleet.stage.runFor(5_000);
+
+        assertThat(fleet.ids().map(group -> fleet.host(1).leader(group).term()).sum())
+                .isEqualTo(terms);
+    }
+
+    /** Only h2 has the last writes, and only its handshake shows that h1 has lost them. */
+    @ParameterizedTest
+    @ValueSource(longs = {250, 900})
+    void rolledBackHostElectsNoLeaderBeforeALateHostReportsIt(long lateMs) {
+        fleet.stage.waive(Invariant.RECOVERY);
+        fleet.crash(3);
+        fleet.crash(1);
+        InMemoryDisk copy = fleet.stage.disk("h1").copy();
+        fleet.start(1);
+        fleet.stage.runFor(8_000);
+        fleet.ids().forEach(group -> fleet.await(fleet.propose(2, group, "x")));
+        fleet.crash(1);
+        fleet.crash(2);
+        fleet.stage.restore("h1", copy);
+
+        fleet.start(3);
+        fleet.start(1);
+        fleet.stage.runFor(lateMs);
+
+        assertThat(fleet.ids()).noneMatch(group -> fleet.host(3).leader(group).isKnown());
+        fleet.start(2);
+        fleet.until(() -> fleet.host(1).status().contains("was rolled back"));
     }
 
     @ParameterizedTest
