@@ -202,6 +202,11 @@ public final class Lifecycle {
         // While the record says that a restore is pending, its snapshot must stay, and a directory must get no updates.
         ReplicaMachine machine = start.handle().machine();
         boolean endsRestore = machine.kind() == StateMachineKind.ON_DISK && machine.restoredIndex() > 0;
+        if (start.bootstrap() == null && fenced != null) {
+            // A stop no longer waits for writes, so this start's records could replace newer ones.
+            activateOrWait(start);
+            return;
+        }
         if (start.bootstrap() == null && !endsRestore) {
             start.records().forEach(writes::add);
             activateOrWait(start);

@@ -4,11 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.StoppedHost;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.testkit.InMemoryDisk;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -70,6 +74,56 @@ class FailureDuringInstallTest {
     }
 
     @Test
+    void restartOnADisabledHostKeepsTheRecordOfTheNewerSnapshot() {
+        Fleet fleet = fleet(false);
+        fleet.stage.waive(Invariant.RECOVERY);
+        fleet.write(1);
+        fleet.count(3);
+        fleet.crash(4);
+        fleet.crash(3);
+        compactPastThirdHost(fleet);
+        rollBackThirdHost(fleet);
+        fetchSecondSnapshot(fleet);
+        NodeHost third = fleet.host(3);
+
+        fleet.stage.hang("h3", "log");
+        fleet.start(2);
+        fleet.until(() -> third.status().contains("was rolled back"));
+        fleet.await(third.groups().stopReplica(1));
+        assertThat(startThird(fleet)).isEmpty();
+        fleet.stage.hang("h3");
+        fleet.stage.runFor(7_000);
+        fleet.crash(3);
+        try (StoppedHost stopped = fleet.stage.stopped("h3")) {
+            stopped.reenable(Set.of(1L));
+        }
+        fleet.stage.start("h3");
+
+        assertThat(startThird(fleet)).isEmpty();
+    }
+
+    /** Lets the first restore on h3 fail until it needs a newer snapshot. Leaves h2 down. */
+    private static void fetchSecondSnapshot(Fleet fleet) {
+        fleet.until(() -> fleet.stage.snapshots("h3").unfinished() > 0);
+        fleet.disk("h3", 1).failRestores(true);
+        fleet.stage.runFor(1_000);
+        fleet.stage.partition(List.of("h3"), List.of("h1", "h2"));
+        fleet.start(2);
+        fleet.stage.runFor(5_000);
+        fleet.await(fleet.host(1).transferLeadership(1, 1, Fleet.TIMEOUT));
+        compactPastThirdHost(fleet);
+        fleet.crash(2);
+        fleet.stage.runFor(2_000);
+        fleet.stage.heal();
+        fleet.until(() -> fleet.stage.snapshots("h3").names().size() > 1, 200_000);
+        fleet.disk("h3", 1).failRestores(false);
+    }
+
+    private static Map<Long, FlotillaException> startThird(Fleet fleet) {
+        return fleet.host(3).groups().startAll(group -> fleet.machines.apply("h3", group));
+    }
+
+    @Test
     void replicaThatThrowsAsItsDownloadEndsCanBeResumed() {
         Fleet fleet = fleet(true);
         IntStream.range(0, 3).forEach(unused -> fleet.write(1));
@@ -79,8 +133,7 @@ class FailureDuringInstallTest {
         compactPastThirdHost(fleet);
         NodeHost third = fleet.stage.start("h3");
         hangTransfersAnd(fleet, "log-reader");
-        assertThat(third.groups().startAll(group -> fleet.machines.apply("h3", group)))
-                .isEmpty();
+        assertThat(startThird(fleet)).isEmpty();
         fleet.disk("h3", 1).duringNextUpdate(() -> {
             throw new IllegalStateException("a bug");
         });
@@ -96,8 +149,7 @@ class FailureDuringInstallTest {
 
         assertThat(third.info(1).role()).isEqualTo("quarantined");
         fleet.await(third.groups().resume(1));
-        assertThat(third.groups().startAll(group -> fleet.machines.apply("h3", group)))
-                .isEmpty();
+        assertThat(startThird(fleet)).isEmpty();
         assertThat(fleet.count(3)).isEqualTo(fleet.count(1));
     }
 
