@@ -408,6 +408,7 @@ final class ApplyFeed {
                 // Write the session checkpoint before any compaction that this sync allows.
                 replica.handle().publishSessions(done.checkpoint);
                 services.save(replica.groupId(), done.checkpoint);
+                replica.snapshots().retained().onSessionTableStored(done.checkpoint.table().length);
             }
             if (done.syncedIndex > 0 && replica.failure() == null) {
                 replica.snapshots().recordRetainedLog(done.checkpoint != null);

@@ -71,6 +71,11 @@ public final class RetainedLog {
     /** If a snapshot or sync for the budget takes longer than this, the budget turns to other replicas. */
     private static final long OVERDUE_NS = 10_000_000_000L;
 
+    /** A sync ahead of its turn frees at least this many entries, and this many times the session table's size. */
+    private static final long MIN_SYNC_ENTRIES = 32;
+
+    private static final long MIN_SYNC_TABLES = 8;
+
     private final Owner owner;
     private final RaftNode raft;
     private final PeerStatus peers;
@@ -93,6 +98,8 @@ public final class RetainedLog {
     private long wantedNs;
     /** Whether the log store has no space for the log that a damaged replica would keep. */
     private boolean storeAtLimit;
+    /** The size of the session table at the last sync that stored it. */
+    private int sessionTableBytes;
 
     RetainedLog(Owner owner, RaftNode raft, PeerStatus peers, SnapshotServices services) {
         this.owner = owner;
@@ -126,6 +133,18 @@ public final class RetainedLog {
 
     long bytesAfter(long index) {
         return applied.size(index, raft.lastIndex(), Unit.BYTES);
+    }
+
+    void onSessionTableStored(int bytes) {
+        sessionTableBytes = bytes;
+    }
+
+    /** Whether a sync would free enough log to be worth its task, and the session table that it stores. */
+    public boolean isWorthASync() {
+        long covered = owner.coveredIndex();
+        long matched = raft.matchedByAll();
+        return matched - covered >= MIN_SYNC_ENTRIES
+                && applied.size(covered, matched, Unit.BYTES) >= MIN_SYNC_TABLES * sessionTableBytes;
     }
 
     void onApplied(long lastIndex, int length) {

@@ -128,9 +128,7 @@ public final class Compaction {
             // On a disk that is low, deletions must reach the files soon.
             if (replica.snapshots().unsyncedBytes() >= URGENT_SYNC_BYTES
                     || space.isStateDiskLow()
-                    || (sharesSyncs(replica)
-                            && replica.raft().matchedByAll()
-                                    > replica.snapshots().coveredIndex())) {
+                    || (sharesSyncs(replica) && replica.snapshots().retained().isWorthASync())) {
                 syncSoon(replica);
             } else {
                 syncs.addPaced(replica);

@@ -37,14 +37,43 @@ class SharedLogTest {
         int groups = 400;
         try (SharedStage hosts = new SharedStage(root, 1)) {
             LongStream.rangeClosed(1, groups).forEach(group -> hosts.found(group, 1));
-            writeAll(hosts, "h1", groups, "a=1");
+            IntStream.range(0, 40).forEach(round -> writeAll(hosts, "h1", groups, "a=1"));
 
-            assertThat(hosts.runUntil(
-                            () -> hosts.host("h1").info().groups().stream()
-                                    .allMatch(group -> group.firstIndex() > group.lastIndex()),
-                            20_000))
+            assertThat(hosts.runUntil(() -> compactedGroups(hosts) == groups, 20_000))
                     .isTrue();
         }
+    }
+
+    /** Each sync stores the session table, so these groups keep their turns, of which they get 20 a second. */
+    @Test
+    void groupsWithMoreSessionsThanLogTakeTurns(@TempDir Path root) {
+        int groups = 300;
+        try (SharedStage hosts = new SharedStage(root, 1)) {
+            LongStream.rangeClosed(1, groups).forEach(group -> hosts.found(group, 1));
+            openSessions(hosts, groups, 40);
+            hosts.until(() -> compactedGroups(hosts) == groups);
+
+            openSessions(hosts, groups, 40);
+            hosts.runUntil(() -> false, 15_000);
+
+            assertThat(compactedGroups(hosts)).isLessThan(groups / 2);
+        }
+    }
+
+    private static void openSessions(SharedStage hosts, int groups, int sessions) {
+        for (int i = 0; i < sessions; i++) {
+            hosts.await(CompletableFuture.allOf(LongStream.rangeClosed(1, groups)
+                    .mapToObj(group -> hosts.host("h1")
+                            .openSession(group, TIMEOUT)
+                            .thenCompose(session -> session.propose(Notes.bytes("a=1"), TIMEOUT)))
+                    .toArray(CompletableFuture[]::new)));
+        }
+    }
+
+    private static long compactedGroups(SharedStage hosts) {
+        return hosts.host("h1").info().groups().stream()
+                .filter(group -> group.firstIndex() > group.lastIndex())
+                .count();
     }
 
     /** After a power cut, a replica cannot start if its log was compacted beyond its durable state. */
