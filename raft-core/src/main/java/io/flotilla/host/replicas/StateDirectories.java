@@ -1,6 +1,5 @@
 package io.flotilla.host.replicas;
 
-import java.util.regex.Pattern;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.RecordCodec;
@@ -29,6 +28,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -104,7 +104,7 @@ class FailureDuringInstallTest {
 
     /** Lets the first restore on h3 fail until it needs a newer snapshot. Leaves h2 down. */
     private static void fetchSecondSnapshot(Fleet fleet) {
-        fleet.until(() -> fleet.stage.snapshots("h3").unfinished() > 0);
+        fleet.until(() -> !fleet.stage.snapshots("h3").names().isEmpty());
         fleet.disk("h3", 1).failRestores(true);
         fleet.stage.runFor(1_000);
         fleet.stage.partition(List.of("h3"), List.of("h1", "h2"));
