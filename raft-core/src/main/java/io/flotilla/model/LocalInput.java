@@ -29,7 +29,10 @@ public sealed interface LocalInput {
     /** Starts an election now, regardless of the timer. */
     record Campaign() implements LocalInput {}
 
-    /** Makes a replica without a leader send a pre-vote. It starts no election, and leaves the timer as it is. */
+    /**
+     * Makes a replica without a leader send a pre-vote that cannot win. It starts no election, and leaves the timer as
+     * it is.
+     */
     record AskForLeader() implements LocalInput {}
 
     /**

@@ -46,37 +46,42 @@ final class Election {
                 .highestReplicaId();
         for (int i = 0; i < replicas.size(); i++) {
             if (i != replicas.self() && (replicas.isVoter(i) || replicas.idAt(i) <= maxCommittedId)) {
-                sendPreVote(replicas.idAt(i));
+                sendPreVote(replicas.idAt(i), raft.log().lastIndex(), raft.log().lastTerm());
             }
         }
     }
 
-    /** A candidate must not ask, because its pre-vote would name a later term than its vote requests. */
+    /**
+     * Sends a pre-vote that claims an empty log. It wakes a leader, but no voter grants it or withdraws for it. A
+     * candidate must not ask, because its pre-vote would name a later term than its vote requests.
+     */
     void askForLeader() {
         if (raft.leaderId() == 0 && raft.role().kind() != RoleKind.CANDIDATE && raft.hasNextTerm()) {
-            sendPreVoteToVoters();
+            sendPreVoteToVoters(0, 0);
         }
+    }
+
+    static boolean isQuestion(PreVote message) {
+        return message.lastIndex() == 0;
     }
 
     void sendPreVoteToVoters() {
+        sendPreVoteToVoters(raft.log().lastIndex(), raft.log().lastTerm());
+    }
+
+    private void sendPreVoteToVoters(long lastIndex, long lastTerm) {
         IndexedMembership replicas = raft.replicas();
         for (int i = 0; i < replicas.size(); i++) {
             if (i != replicas.self() && replicas.isVoter(i)) {
-                sendPreVote(replicas.idAt(i));
+                sendPreVote(replicas.idAt(i), lastIndex, lastTerm);
             }
         }
     }
 
-    private void sendPreVote(long member) {
+    private void sendPreVote(long member, long lastIndex, long lastTerm) {
         raft.outbox()
                 .send(new PreVote(
-                        raft.groupId(),
-                        raft.groupUid(),
-                        raft.selfId(),
-                        member,
-                        raft.term() + 1,
-                        raft.log().lastIndex(),
-                        raft.log().lastTerm()));
+                        raft.groupId(), raft.groupUid(), raft.selfId(), member, raft.term() + 1, lastIndex, lastTerm));
     }
 
     /** Answers a pre-vote request without changing the term or the vote (thesis §9.6). */
@@ -89,6 +94,9 @@ final class Election {
             return;
         }
         boolean granted = isEligible(message);
+        if (!granted && isQuestion(message)) {
+            return; // the sender could count the refusal in its next election
+        }
         raft.outbox()
                 .sendAfterPersist(new PreVoteResponse(
                         raft.groupId(),

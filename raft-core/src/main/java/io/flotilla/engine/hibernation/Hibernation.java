@@ -308,7 +308,6 @@ public final class Hibernation implements ReplicaHooks {
      * Wakes the leaders whose member on that host may never have been started. Such a member cannot wake its leader.
      */
     public void onReachable(String host) {
-        restarted.onConnected(host);
         boolean forbidsSleep = peers.lacksFeature(host, Handshake.HIBERNATION);
         for (Replica replica : groups.all()) {
             if (forbidsSleep && replica.memberOn(host) != 0) {

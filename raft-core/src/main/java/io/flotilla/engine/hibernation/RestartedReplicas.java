@@ -15,42 +15,44 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Spares a restarted replica the wait for an election timeout. It asks for its leader with a pre-vote, at its start and
- * when a peer connects. A leader then sends heartbeats. Only a member without a leader answers or asks too. Once all
- * voters have done so, the group's first candidate starts its election. Owned by the step worker.
+ * Spares a restarted replica the wait for an election timeout. Once all peers have connected, it asks the voters for
+ * its leader, and a leader then sends heartbeats. If all voters ask, the group has none, and its first candidate starts
+ * an election. Owned by the step worker.
  *
- * <p>Safety: the question changes no term and no vote, and the election is that of a timer that runs fast. A quorum of
- * answers is not enough to skip the timeout. The silent voter may be a distant leader, or the only host whose handshake
- * shows that another host's disk was rolled back.
+ * <p>Safety: the question changes no term and no vote, and the election is that of a timer that runs fast. The timeout
+ * also gives a late peer time to report, in its handshake, that a host's disk was rolled back. So no replica asks
+ * before its host has heard from every peer, and a quorum of questions is not enough.
  *
  * <p>Elections take the pacer's slots. The questions have no queue, so a replica asks none if its worker has many
  * others, or some that sleep.
  */
 final class RestartedReplicas {
-    /** A question from a lower id makes a pre-candidate withdraw, so a replica may have to start again. */
-    private static final int MAX_ELECTIONS = 3;
-
-    /** A peer drops this host's messages until it has recorded its restart, so a question is repeated, ever later. */
+    /** A peer drops this host's messages until it has recorded its restart, so they are repeated, ever later. */
     private static final long FIRST_PAUSE_NS = 100_000_000L;
+
+    /** Each attempt restarts the replica's timer. */
+    private static final int MAX_ELECTIONS = 3;
 
     private static final class Wait {
         /** By then, the replica's own timer has expired. */
         final long untilNs;
 
-        long askAtNs;
-        long pauseNs;
-        /** The members that have asked or answered. */
+        /** The members that have sent a pre-vote, as a question or for an election. */
         final Set<Long> leaderless = new TreeSet<>();
 
-        boolean campaigns;
+        long dueNs;
+        long pauseNs;
+        /** Whether the first candidate has campaigned with a log that is behind this replica's. */
+        boolean replacesFirst;
+
         int elections;
 
         Wait(long untilNs) {
             this.untilNs = untilNs;
         }
 
-        void askFrom(long nowNs) {
-            askAtNs = nowNs;
+        void actFrom(long nowNs) {
+            dueNs = nowNs;
             pauseNs = FIRST_PAUSE_NS;
         }
     }
@@ -61,40 +63,32 @@ final class RestartedReplicas {
     private final Map<Replica, Wait> waiting = new LinkedHashMap<>();
 
     RestartedReplicas(ElectionScheduler scheduler, PeerLinks links) {
-        this.links = links;
         this.scheduler = scheduler;
         this.groups = scheduler.groups();
+        this.links = links;
     }
 
     void add(Replica replica) {
         if (!groups.areManyAwake() && groups.suspendedCount() == 0) {
             long nowNs = scheduler.timers().protocolNowNs();
             Wait wait = new Wait(nowNs + 2 * replica.electionTimeoutNs());
-            wait.askFrom(nowNs);
+            wait.actFrom(nowNs);
             waiting.put(replica, wait);
         }
-    }
-
-    /** The earlier questions to that host may have been dropped. */
-    void onConnected(String host) {
-        waiting.forEach((replica, wait) -> {
-            if (replica.memberOn(host) != 0) {
-                wait.askFrom(scheduler.timers().protocolNowNs());
-            }
-        });
     }
 
     /** Call before the replica handles the message. */
     void onMessage(Replica replica, Message message) {
         Wait wait = waiting.isEmpty() ? null : waiting.get(replica);
-        if (wait != null && message instanceof Message.PreVote question) {
-            wait.leaderless.add(message.from());
-            long first = scheduler.firstCandidate(replica);
-            wait.campaigns |= first == replica.key().replicaId()
-                    || (first == question.from() && replica.raft().suspension().isBetterCandidate(question));
-        } else if (wait != null && message instanceof Message.PreVoteResponse) {
-            wait.leaderless.add(message.from());
-            wait.campaigns |= wait.elections == 0 && scheduler.campaignsFirst(replica);
+        if (wait != null && message instanceof Message.PreVote preVote) {
+            boolean replaces = !wait.replacesFirst
+                    && preVote.from() == scheduler.firstCandidate(replica)
+                    && replica.raft().suspension().isBetterCandidate(preVote);
+            wait.replacesFirst |= replaces;
+            // The sender may have started after the earlier questions.
+            if (wait.leaderless.add(preVote.from()) || replaces) {
+                wait.actFrom(scheduler.timers().protocolNowNs());
+            }
         }
     }
 
@@ -109,38 +103,17 @@ final class RestartedReplicas {
         }
         long nowNs = scheduler.timers().protocolNowNs();
         waiting.entrySet().removeIf(each -> nowNs - each.getValue().untilNs >= 0 || !lacksLeader(each.getKey()));
+        if (!links.transport().connections().keySet().stream().allMatch(links::hasSent)) {
+            return;
+        }
         for (Map.Entry<Replica, Wait> each : List.copyOf(waiting.entrySet())) {
             Replica replica = each.getKey();
             Wait wait = each.getValue();
-            if (wait.campaigns && tryCampaign(replica, wait, nowNs)) {
-                wait.campaigns = false;
-            } else if (wait.elections == 0
-                    && nowNs - wait.askAtNs >= 0
-                    && expectsAnswer(replica, wait)
-                    && groups.turns().tryElectOrCheck(replica)) {
-                wait.askAtNs = nowNs + wait.pauseNs;
+            if (nowNs - wait.dueNs >= 0 && tryAskOrCampaign(replica, wait, nowNs)) {
+                wait.dueNs = nowNs + wait.pauseNs;
                 wait.pauseNs *= 2;
-                groups.input(replica, new LocalInput.AskForLeader());
             }
         }
-    }
-
-    /** Asking for a host that is down would only disturb the elections of the others. */
-    private boolean expectsAnswer(Replica replica, Wait wait) {
-        long nowNs = scheduler.timers().nowNs();
-        return wait.leaderless.isEmpty()
-                || silentVoterHosts(replica, wait)
-                        .anyMatch(host -> !links.isSilent(host, replica.electionTimeoutNs(), nowNs));
-    }
-
-    private static Stream<String> silentVoterHosts(Replica replica, Wait wait) {
-        Membership membership = replica.raft().membership();
-        return membership.members().entrySet().stream()
-                .filter(member ->
-                        member.getKey() != replica.key().replicaId() && !wait.leaderless.contains(member.getKey()))
-                .filter(member -> !membership.learners().containsKey(member.getKey())
-                        || membership.outgoing().contains(member.getKey()))
-                .map(member -> member.getValue().hostId());
     }
 
     private boolean lacksLeader(Replica replica) {
@@ -152,15 +125,28 @@ final class RestartedReplicas {
                 && replica.raft().role() != RoleKind.CANDIDATE;
     }
 
-    private boolean tryCampaign(Replica replica, Wait wait, long nowNs) {
-        if (wait.elections == MAX_ELECTIONS
-                || !replica.raft().suspension().isWillingCandidate()
-                || silentVoterHosts(replica, wait).findAny().isPresent()
-                || (wait.elections == 0 && !scheduler.pacer().tryAcquireSlot(replica, nowNs))) {
-            return false;
+    /** Returns false if the replica must wait for a slot or a turn. */
+    private boolean tryAskOrCampaign(Replica replica, Wait wait, long nowNs) {
+        boolean campaigns = mayCampaign(replica, wait);
+        boolean mayAct = campaigns && wait.elections == 0
+                ? scheduler.pacer().tryAcquireSlot(replica, nowNs)
+                : groups.turns().tryElectOrCheck(replica);
+        if (mayAct) {
+            wait.elections += campaigns ? 1 : 0;
+            groups.input(replica, campaigns ? new LocalInput.Campaign() : new LocalInput.AskForLeader());
         }
-        wait.elections++;
-        groups.input(replica, new LocalInput.Campaign());
-        return true;
+        return mayAct;
+    }
+
+    /** A lease binds a restarted replica for about an election timeout anyway. */
+    private boolean mayCampaign(Replica replica, Wait wait) {
+        Membership members = replica.raft().membership();
+        return wait.elections < MAX_ELECTIONS
+                && members.features().leaseMs() == 0
+                && (wait.replacesFirst || scheduler.campaignsFirst(replica))
+                && replica.raft().suspension().isWillingCandidate()
+                && Stream.of(members.voters().keySet(), members.witnesses().keySet(), members.outgoing())
+                        .flatMap(Set::stream)
+                        .allMatch(id -> id == replica.key().replicaId() || wait.leaderless.contains(id));
     }
 }

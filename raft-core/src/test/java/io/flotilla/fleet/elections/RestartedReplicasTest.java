@@ -10,6 +10,7 @@ import io.flotilla.testkit.InMemoryDisk;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -92,6 +93,29 @@ class RestartedReplicasTest {
     @ParameterizedTest
     @ValueSource(longs = {250, 900})
     void rolledBackHostElectsNoLeaderBeforeALateHostReportsIt(long lateMs) {
+        stopAllAndRollBackFirstHost();
+
+        fleet.start(3);
+        fleet.start(1);
+        fleet.stage.runFor(lateMs);
+
+        assertThat(fleet.ids()).noneMatch(group -> fleet.host(3).leader(group).isKnown());
+        fleet.start(2);
+        fleet.until(() -> fleet.host(1).status().contains("was rolled back"));
+    }
+
+    @Test
+    void rolledBackHostElectsNoLeaderBeforeALateLinkReportsIt() {
+        stopAllAndRollBackFirstHost();
+        fleet.stage.partition(List.of("h1"), List.of("h2"));
+
+        IntStream.rangeClosed(1, 3).forEach(fleet::start);
+        fleet.stage.runFor(900);
+
+        assertThat(fleet.ids()).noneMatch(group -> fleet.host(3).leader(group).isKnown());
+    }
+
+    private void stopAllAndRollBackFirstHost() {
         fleet.stage.waive(Invariant.RECOVERY);
         fleet.crash(3);
         fleet.crash(1);
@@ -102,14 +126,6 @@ class RestartedReplicasTest {
         fleet.crash(1);
         fleet.crash(2);
         fleet.stage.restore("h1", copy);
-
-        fleet.start(3);
-        fleet.start(1);
-        fleet.stage.runFor(lateMs);
-
-        assertThat(fleet.ids()).noneMatch(group -> fleet.host(3).leader(group).isKnown());
-        fleet.start(2);
-        fleet.until(() -> fleet.host(1).status().contains("was rolled back"));
     }
 
     @ParameterizedTest
