@@ -45,6 +45,11 @@ public sealed interface Message {
         public MessageKind kind() {
             return MessageKind.PRE_VOTE;
         }
+
+        /** Whether the sender claims an empty log, so that it cannot win, and only looks for a leader. */
+        public boolean isQuestion() {
+            return lastIndex == 0;
+        }
     }
 
     /** Answers {@link PreVote}. {@code term} is the requested term if granted, and the responder's own if not. */

@@ -61,10 +61,6 @@ final class Election {
         }
     }
 
-    static boolean isQuestion(PreVote message) {
-        return message.lastIndex() == 0;
-    }
-
     void sendPreVoteToVoters() {
         sendPreVoteToVoters(raft.log().lastIndex(), raft.log().lastTerm());
     }
@@ -94,7 +90,7 @@ final class Election {
             return;
         }
         boolean granted = isEligible(message);
-        if (!granted && isQuestion(message)) {
+        if (!granted && message.isQuestion()) {
             return; // the sender could count the refusal in its next election
         }
         raft.outbox()

@@ -116,9 +116,7 @@ public final class Suspension {
      * is behind.
      */
     public boolean isBetterCandidate(Message.PreVote other) {
-        return isWillingCandidate()
-                && !Election.isQuestion(other)
-                && !raft.election().isEligible(other);
+        return isWillingCandidate() && !other.isQuestion() && !raft.election().isEligible(other);
     }
 
     /** Whether this replica has no leader, may lead, and does not leave the next election to the others. */

@@ -20,6 +20,7 @@ import io.flotilla.model.Message.RequestVote;
 import io.flotilla.model.Message.VoteResponse;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.testkit.SeededRandom;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -188,7 +189,7 @@ class ContenderTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"1, 1, PRE_CANDIDATE", "3, 1, CANDIDATE", "1, 0, CANDIDATE"})
+    @CsvSource({"1, 2, PRE_CANDIDATE", "3, 2, CANDIDATE", "1, 1, CANDIDATE", "1, 0, CANDIDATE"})
     void preCandidateWithdrawsOnlyForAnEligiblePeerWithALowerId(long from, long lastIndex, RoleKind expected) {
         RaftConfig first = Solo.config(true, true);
         long group = first.key().groupId();
@@ -203,14 +204,15 @@ class ContenderTest {
                 first.maxMessageBytes(),
                 first.cachedBytes(),
                 true);
-        ProtocolNode node = Solo.node(second, 3, 0, new HardState(1, 0, 0), 1);
+        ProtocolNode node = Solo.node(second, 3, 0, new HardState(1, 0, 0), 1, 1);
         node.step(new LocalInput.Campaign());
 
-        node.step(new Message.PreVote(group, first.groupUid(), from, 2, 2, lastIndex, lastIndex));
+        node.step(new Message.PreVote(group, first.groupUid(), from, 2, 2, lastIndex, Math.min(lastIndex, 1)));
 
+        // An empty log marks a question for the leader, which gets no answer.
         assertThat(Solo.sent(node, Message.PreVoteResponse.class))
-                .singleElement()
-                .matches(response -> response.granted() == (lastIndex == 1));
+                .extracting(Message.PreVoteResponse::granted)
+                .isEqualTo(lastIndex == 0 ? List.of() : List.of(lastIndex == 2));
         node.step(new Message.PreVoteResponse(group, first.groupUid(), 3, 2, 2, true));
         assertThat(node.raft().role()).isEqualTo(expected);
     }

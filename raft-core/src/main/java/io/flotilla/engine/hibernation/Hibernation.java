@@ -146,6 +146,11 @@ public final class Hibernation implements ReplicaHooks {
                     && message.term() <= replica.raft().term()) {
                 return false;
             }
+            if (replica.sleep().phase() == Phase.PARKED
+                    && message instanceof Message.PreVote asked
+                    && asked.isQuestion()) {
+                return false; // waking would restart its timer, and cancel its queued election
+            }
             if (message instanceof Message.MatchedByAll && isFromLeader(replica, message)) {
                 replica.onMessage(message, timers.protocolNowNs());
                 if (!replica.isIdle()) {

@@ -80,15 +80,19 @@ final class RestartedReplicas {
     /** Call before the replica handles the message. */
     void onMessage(Replica replica, Message message) {
         Wait wait = waiting.isEmpty() ? null : waiting.get(replica);
-        if (wait != null && message instanceof Message.PreVote preVote) {
-            boolean replaces = !wait.replacesFirst
-                    && preVote.from() == scheduler.firstCandidate(replica)
-                    && replica.raft().suspension().isBetterCandidate(preVote);
-            wait.replacesFirst |= replaces;
-            // The sender may have started after the earlier questions.
-            if (wait.leaderless.add(preVote.from()) || replaces) {
-                wait.actFrom(scheduler.timers().protocolNowNs());
-            }
+        if (wait == null || !(message instanceof Message.PreVote preVote)) {
+            return;
+        }
+        if (!preVote.isQuestion() && !replica.raft().suspension().isBetterCandidate(preVote)) {
+            waiting.remove(replica); // the sender can win, and a rival would split the vote
+            return;
+        }
+        boolean replaces =
+                !wait.replacesFirst && !preVote.isQuestion() && preVote.from() == scheduler.firstCandidate(replica);
+        wait.replacesFirst |= replaces;
+        // The sender may have started after the earlier questions.
+        if (wait.leaderless.add(preVote.from()) || replaces) {
+            wait.actFrom(scheduler.timers().protocolNowNs());
         }
     }
 
@@ -103,7 +107,7 @@ final class RestartedReplicas {
         }
         long nowNs = scheduler.timers().protocolNowNs();
         waiting.entrySet().removeIf(each -> nowNs - each.getValue().untilNs >= 0 || !lacksLeader(each.getKey()));
-        if (!links.transport().connections().keySet().stream().allMatch(links::hasSent)) {
+        if (!hasHeardAllPeers()) {
             return;
         }
         for (Map.Entry<Replica, Wait> each : List.copyOf(waiting.entrySet())) {
@@ -116,6 +120,14 @@ final class RestartedReplicas {
         }
     }
 
+    /** The transport knows the peers that this host dials, and the records also know those that dial it. */
+    private boolean hasHeardAllPeers() {
+        return Stream.concat(
+                        links.transport().connections().keySet().stream(),
+                        scheduler.peers().leaderLookupPeers().stream())
+                .allMatch(links::hasSent);
+    }
+
     private boolean lacksLeader(Replica replica) {
         return groups.contains(replica)
                 && replica.isActive()
@@ -125,10 +137,13 @@ final class RestartedReplicas {
                 && replica.raft().role() != RoleKind.CANDIDATE;
     }
 
-    /** Returns false if the replica must wait for a slot or a turn. */
+    /** Returns false if the replica must wait. */
     private boolean tryAskOrCampaign(Replica replica, Wait wait, long nowNs) {
         boolean campaigns = mayCampaign(replica, wait);
-        boolean mayAct = campaigns && wait.elections == 0
+        if (!campaigns && replica.raft().nextDeadlineNs() - nowNs < replica.electionTimeoutNs() / 3) {
+            return false; // release 0.11 refuses a question, and a late refusal would count in the timer's election
+        }
+        boolean mayAct = (campaigns && wait.elections == 0)
                 ? scheduler.pacer().tryAcquireSlot(replica, nowNs)
                 : groups.turns().tryElectOrCheck(replica);
         if (mayAct) {
