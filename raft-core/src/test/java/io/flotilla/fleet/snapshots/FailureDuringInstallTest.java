@@ -48,8 +48,7 @@ class FailureDuringInstallTest {
         fleet.start(3);
     }
 
-    @Test
-    void hostThatIsDisabledDuringTheWriteIsNoPartOfAQuorum() {
+    private static Fleet fleetWithRolledBackThirdHost() {
         Fleet fleet = fleet(false);
         fleet.stage.waive(Invariant.RECOVERY);
         fleet.write(1);
@@ -58,6 +57,12 @@ class FailureDuringInstallTest {
         fleet.crash(3);
         compactPastThirdHost(fleet);
         rollBackThirdHost(fleet);
+        return fleet;
+    }
+
+    @Test
+    void hostThatIsDisabledDuringTheWriteIsNoPartOfAQuorum() {
+        Fleet fleet = fleetWithRolledBackThirdHost();
         fleet.until(() -> fleet.host(3).info(1).role().equals("installing"));
 
         fleet.stage.hangStore("h3", true);
@@ -75,14 +80,7 @@ class FailureDuringInstallTest {
 
     @Test
     void restartOnADisabledHostKeepsTheRecordOfTheNewerSnapshot() {
-        Fleet fleet = fleet(false);
-        fleet.stage.waive(Invariant.RECOVERY);
-        fleet.write(1);
-        fleet.count(3);
-        fleet.crash(4);
-        fleet.crash(3);
-        compactPastThirdHost(fleet);
-        rollBackThirdHost(fleet);
+        Fleet fleet = fleetWithRolledBackThirdHost();
         fetchSecondSnapshot(fleet);
         NodeHost third = fleet.host(3);
 
