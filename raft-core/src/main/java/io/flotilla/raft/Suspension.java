@@ -116,11 +116,11 @@ public final class Suspension {
      * is behind.
      */
     public boolean isBetterCandidate(Message.PreVote other) {
-        return isWillingCandidate() && !other.isQuestion() && !raft.election().isEligible(other);
-    }
-
-    /** Whether this replica has no leader, may lead, and does not leave the next election to the others. */
-    public boolean isWillingCandidate() {
-        return raft.leaderId() == 0 && raft.canCampaign() && !raft.defersElections && !raft.withholdsCandidacy();
+        return raft.leaderId() == 0
+                && raft.canCampaign()
+                && !raft.defersElections
+                && !raft.withholdsCandidacy()
+                && !other.isQuestion()
+                && !raft.election().isEligible(other);
     }
 }

@@ -166,7 +166,6 @@ public final class Hibernation implements ReplicaHooks {
                 && message.from() == scheduler.firstCandidate(replica)) {
             pacer.onPeerProgress(timers.protocolNowNs());
         }
-        restarted.onMessage(replica, message);
         if (replica.sleep().awaitsLeader() && message.from() == replica.raft().leaderId()) {
             replica.sleep().onLeaderHeard();
         }

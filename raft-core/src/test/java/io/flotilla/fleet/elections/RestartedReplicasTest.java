@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Restarted replicas wait for no election timeout, which is one second of virtual time here. */
+/** Restarted replicas find a leader at once, but elect one only after the election timeout of one second. */
 class RestartedReplicasTest {
     private static final int GROUPS = 12;
     private static final long PROMPT_MS = 500;
@@ -33,40 +33,20 @@ class RestartedReplicasTest {
                 .isTrue();
     }
 
+    /** To these hosts, a restart looks like a rollback that only a host unknown to them could report. */
     @ParameterizedTest
     @ValueSource(longs = {0, 300})
-    void allHostsElectOneLeaderForEachGroupAndShareThem(long staggerMs) {
-        long terms =
-                fleet.ids().map(group -> fleet.host(1).leader(group).term()).sum();
+    void allHostsElectNoLeaderWithinTheElectionTimeout(long staggerMs) {
         IntStream.rangeClosed(1, 3).forEach(fleet::crash);
+        fleet.start(1);
+        fleet.start(2);
+        fleet.stage.runFor(staggerMs);
+        fleet.start(3);
 
-        for (int host = 1; host <= 3; host++) {
-            fleet.stage.runFor(staggerMs);
-            fleet.start(host);
-        }
+        fleet.stage.runFor(950 - staggerMs);
 
-        assertReadyPromptly();
-        assertThat(fleet.ids().map(group -> fleet.host(1).leader(group).term()).sum())
-                .isEqualTo(terms + GROUPS);
-        assertThat(fleet.ids()
-                        .boxed()
-                        .collect(Collectors.groupingBy(group -> fleet.leaderOf(group, 1), Collectors.counting())))
-                .hasSize(3);
-    }
-
-    /** The host that has missed writes is the first candidate of a third of the groups, and cannot win them. */
-    @ParameterizedTest
-    @ValueSource(ints = {1, 3})
-    void longerLogCampaignsInPlaceOfTheFirstCandidate(int behind) {
-        fleet.crash(behind);
-        fleet.stage.runFor(5_000);
-        fleet.ids().forEach(group -> fleet.await(fleet.propose(2, group, "x")));
-        fleet.crash(2);
-        fleet.crash(4 - behind);
-
-        IntStream.rangeClosed(1, 3).forEach(fleet::start);
-
-        assertReadyPromptly();
+        assertThat(fleet.ids()).noneMatch(group -> fleet.host(1).leader(group).isKnown());
+        fleet.ids().forEach(group -> fleet.await(fleet.propose(3, group, "x")));
     }
 
     @ParameterizedTest
@@ -126,6 +106,19 @@ class RestartedReplicasTest {
         fleet.crash(1);
         fleet.crash(2);
         fleet.stage.restore("h1", copy);
+    }
+
+    @Test
+    void oneHostFindsItsLeadersWhileAnotherPeerIsDown() {
+        fleet.ids().forEach(group -> fleet.await(fleet.host(1).transferLeadership(group, 1, Fleet.TIMEOUT)));
+        fleet.stage.runFor(60_000);
+        fleet.crash(2);
+        fleet.crash(3);
+
+        fleet.start(3);
+        fleet.stage.runFor(PROMPT_MS);
+
+        assertThat(fleet.ids()).allMatch(group -> fleet.host(3).leader(group).isKnown());
     }
 
     @ParameterizedTest

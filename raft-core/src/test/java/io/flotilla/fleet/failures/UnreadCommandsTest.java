@@ -136,7 +136,6 @@ class UnreadCommandsTest {
             }
             fleet.start(host);
         }
-        fleet.await(fleet.host(3).ready(1, TIMEOUT)); // the two restarted replicas may elect a new leader
 
         assertThat(fleet.write(1).value()).isEqualTo(2);
         assertThat(fleet.count(3)).isEqualTo(2L);
@@ -181,6 +180,7 @@ class UnreadCommandsTest {
                     .add(new WriteBatch.RecordWrite(key, store.records().get(key)));
         }
         memory.start(3);
+        memory.write(1); // the leader tells the members what they may compact only after a write
         memory.compact(3);
         memory.crash(3);
         try (LogDb store = memory.stage.disk("h3").open()) {
@@ -189,7 +189,7 @@ class UnreadCommandsTest {
 
         memory.start(3);
 
-        assertThat(memory.count(3)).isEqualTo(6L);
+        assertThat(memory.count(3)).isEqualTo(7L);
     }
 
     /** Returns the index of the invalid command. */

@@ -27,12 +27,13 @@ import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.testkit.CounterMachine;
 import io.flotilla.testkit.InMemoryDisk;
 import io.flotilla.testkit.NoSnapshots;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.LongConsumer;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** A fault stays where it happened. */
@@ -181,33 +182,29 @@ public class FaultTest {
         int electionMs = 250;
         for (long seed = 1; seed <= 300; seed++) {
             Stage silent = new Stage(2, seed, EngineConfig.DEFAULT.withApplyWithStep(true));
-            NodeHost first = startBoth(silent, electionMs);
+            startBoth(silent, Map.of(1L, "h1", 2L, "h2"), electionMs);
             silent.runFor(1_000);
-            boolean firstLeads = first.leader(1).replicaId() == 1;
-            NodeHost follower = silent.host(firstLeads ? "h2" : "h1");
-            // The follower's timer starts again with the last message about this write.
-            Fleet.on(silent, 1).await(first.propose(1, new byte[1], Duration.ofSeconds(1)));
-            silent.partition(List.of("h1"), List.of("h2"));
-            silent.runFor(electionMs - 20);
-            assertThat(follower.leader(1).isKnown())
-                    .as("early with seed " + seed)
-                    .isTrue();
-            assertThat(silent.runUntil(() -> !follower.leader(1).isKnown(), electionMs + 40))
+            silent.crash("h1");
+            silent.crash("h2");
+            NodeHost again = startBoth(silent, null, electionMs);
+            silent.runFor(electionMs - 1);
+            assertThat(again.leader(1).isKnown()).as("early with seed " + seed).isFalse();
+            assertThat(silent.runUntil(() -> again.leader(1).isKnown(), electionMs + 20))
                     .as("in time with seed " + seed)
                     .isTrue();
         }
     }
 
-    /** Returns the first host. */
-    private static NodeHost startBoth(Stage stage, int electionMs) {
+    /** @param founders null for a restart. @return the first */
+    private static NodeHost startBoth(Stage stage, @Nullable Map<Long, String> founders, int electionMs) {
         for (long host = 1; host <= 2; host++) {
             stage.start("h" + host)
                     .startReplica(
-                            GroupConfig.founding(1, host, Map.of(1L, "h1", 2L, "h2"))
+                            (founders == null ? GroupConfig.restart(1, host) : GroupConfig.founding(1, host, founders))
                                     .withElectionTimeoutMs(electionMs),
                             CounterMachine.factory());
         }
-        return stage.host("h1");
+        return Objects.requireNonNull(stage.hosts().get("h1"));
     }
 
     /** Groups that host {@code asked} believes to be led by {@code replica}; 0 for those without a leader. */
