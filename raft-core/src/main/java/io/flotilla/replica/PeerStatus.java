@@ -7,10 +7,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** What a host knows about its peers. Called on a step worker's thread, within an iteration. */
-public interface PeerStatus {
-    /** Whether the last handshake of that host lacked a feature bit; false for a host that has not connected yet. */
-    boolean lacksFeature(String hostId, long feature);
-
+public interface PeerStatus extends KnownPeers {
     /** The store incarnations of the peers, as far as this host knows them. */
     KnownStores stores(RaftNode raft, Membership membership);
 
@@ -44,9 +41,6 @@ public interface PeerStatus {
 
     /** Whether that host sends and answers lag reports. */
     boolean exchangesLagWith(String hostId);
-
-    /** Whether that host is another one, and has sent nothing for several seconds. */
-    boolean isHostDown(String hostId);
 
     /** Whether the host was draining a moment ago, and has been silent for a third of an election timeout. */
     boolean hasShutDown(String hostId);

@@ -73,7 +73,7 @@ public final class RetainedLog {
 
     private final Owner owner;
     private final RaftNode raft;
-    private final PeerStatus peers;
+    private final KnownPeers peers;
     private final SnapshotServices services;
     private final AppliedLog applied;
     private final long compactedAtStart;
@@ -94,7 +94,7 @@ public final class RetainedLog {
     /** Whether the log store has no space for the log that a damaged replica would keep. */
     private boolean storeAtLimit;
 
-    RetainedLog(Owner owner, RaftNode raft, PeerStatus peers, SnapshotServices services) {
+    RetainedLog(Owner owner, RaftNode raft, KnownPeers peers, SnapshotServices services) {
         this.owner = owner;
         this.raft = raft;
         this.peers = peers;

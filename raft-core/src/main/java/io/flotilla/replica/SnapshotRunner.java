@@ -1,9 +1,16 @@
 package io.flotilla.replica;
 
 import io.flotilla.model.Message;
+import io.flotilla.model.ReplicaKey;
+import io.flotilla.snapshot.SnapshotSaver;
 
 /** Runs the saves and transfers of a step worker's replicas. Called on that worker's thread, within an iteration. */
 public interface SnapshotRunner extends SnapshotServices {
+    /** Returns a file name that is not in use. */
+    String newSnapshotName(ReplicaKey key, long index, String suffix);
+
+    SnapshotSaver newSnapshotSaver();
+
     /** Reserves a thread for {@link #begin}. If none is free, the replica is processed again later. */
     boolean tryReserveThread(Replica replica);
 

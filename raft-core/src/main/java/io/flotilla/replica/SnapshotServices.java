@@ -1,8 +1,6 @@
 package io.flotilla.replica;
 
-import io.flotilla.model.ReplicaKey;
 import io.flotilla.snapshot.OutgoingSnapshot;
-import io.flotilla.snapshot.SnapshotSaver;
 import io.flotilla.snapshot.SnapshotSlots;
 import io.flotilla.snapshot.TransferFileQuota;
 
@@ -11,12 +9,6 @@ import io.flotilla.snapshot.TransferFileQuota;
  * within an iteration.
  */
 public interface SnapshotServices {
-
-    /** Returns a file name that is not in use. */
-    String newSnapshotName(ReplicaKey key, long index, String suffix);
-
-    SnapshotSaver newSnapshotSaver();
-
     /** The limit on the host's outgoing transfers. */
     SnapshotSlots outgoingSlots();
 

@@ -21,8 +21,8 @@
  *       {@code SnapshotOffers}, {@code SnapshotSupplier}, {@code SnapshotTransfer}, {@code OutgoingTransfers},
  *       {@code SnapshotRunner} and {@code FailedRestore};
  *   <li>compaction: {@code RetainedLog}, {@code RetentionWindow}, {@code CompactionGrace} and {@code WaitingLog};
- *   <li>status: {@code ReplicaPhase}, {@code ReplicaStatus}, {@code StatusPublisher}, {@code PeerStatus} and
- *       {@code MatchIndexes}.
+ *   <li>status: {@code ReplicaPhase}, {@code ReplicaStatus}, {@code StatusPublisher}, {@code PeerStatus},
+ *       {@code KnownPeers} and {@code MatchIndexes}.
  * </ul>
  */
 @NullMarked

@@ -1,8 +1,6 @@
 package io.flotilla.replica;
 
-import io.flotilla.model.ReplicaKey;
 import io.flotilla.snapshot.OutgoingSnapshot;
-import io.flotilla.snapshot.SnapshotSaver;
 import io.flotilla.snapshot.SnapshotSlots;
 import io.flotilla.snapshot.TransferFileQuota;
 import io.flotilla.testkit.SnapshotDisk;
@@ -51,14 +49,4 @@ final class FakeSnapshotServices implements SnapshotServices {
 
     @Override
     public void onLogApplied(long bytes, long blocks) {}
-
-    @Override
-    public String newSnapshotName(ReplicaKey key, long index, String suffix) {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public SnapshotSaver newSnapshotSaver() {
-        throw new UnsupportedOperationException();
-    }
 }

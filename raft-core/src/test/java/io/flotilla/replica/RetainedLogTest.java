@@ -11,8 +11,6 @@ import io.flotilla.chaos.ProtocolCluster;
 import io.flotilla.chaos.ProtocolNode;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.model.HardState;
-import io.flotilla.model.KnownStores;
-import io.flotilla.model.Membership;
 import io.flotilla.model.Message;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.replica.AppliedLog.Unit;
@@ -20,8 +18,6 @@ import io.flotilla.replica.RetainedLog.Reason;
 import io.flotilla.spi.LogSize;
 import io.flotilla.testkit.SeededRandom;
 import java.util.Arrays;
-import java.util.Set;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** A follower has applied 100 entries, and has a snapshot at index 80. All members have the first 20. */
@@ -159,12 +155,9 @@ class RetainedLogTest {
         }
     }
 
-    private static final class Peers implements PeerStatus {
+    private static final class Peers implements KnownPeers {
         boolean old;
         boolean down;
-
-        @Override
-        public void onLastingLag() {}
 
         @Override
         public boolean lacksFeature(String hostId, long feature) {
@@ -174,66 +167,6 @@ class RetainedLogTest {
         @Override
         public boolean isHostDown(String hostId) {
             return down;
-        }
-
-        @Override
-        public boolean isStoreRefused(String hostId) {
-            return false;
-        }
-
-        @Override
-        public KnownStores stores(RaftNode raft, Membership membership) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public @Nullable String olderHost(Set<String> members) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public long featuresOf(String hostId) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public boolean isDraining(String hostId) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public boolean isHeard(String hostId) {
-            return true;
-        }
-
-        @Override
-        public boolean isSlow(String hostId) {
-            return false;
-        }
-
-        @Override
-        public boolean isLinkDown(String oneHost, String otherHost) {
-            return false;
-        }
-
-        @Override
-        public boolean isLinkBad(String oneHost, String otherHost) {
-            return false;
-        }
-
-        @Override
-        public boolean acceptsLeaders(String hostId) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public boolean exchangesLagWith(String hostId) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public boolean hasShutDown(String hostId) {
-            throw new UnsupportedOperationException();
         }
     }
 }
