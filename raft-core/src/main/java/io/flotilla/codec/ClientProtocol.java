@@ -44,12 +44,8 @@ public final class ClientProtocol {
      * The handshake of either end.
      *
      * @param name the name of the client, or the host id of the server
+     * @param cluster a server's cluster id
      */
-    public static byte[] handshake(String deployment, String name) {
-        return handshake(deployment, name, 0, null);
-    }
-
-    /** As the other, with feature bits and a server's cluster id. */
     public static byte[] handshake(String deployment, String name, long features, @Nullable ClusterId cluster) {
         return HandshakeCodec.encode(new Handshake(
                 Handshake.PROTOCOL_VERSION,

@@ -23,16 +23,6 @@ public final class EntryBlockBuilder {
         scratch.putBytes(start, payload);
     }
 
-    /** The number of entries added. */
-    public int entryCount() {
-        return entryCount;
-    }
-
-    /** Length in bytes that the block would have now. */
-    public int length() {
-        return EntryBlock.HEADER_LENGTH + length;
-    }
-
     /** Builds the block and resets the builder. Requires at least one entry. */
     public EntryBlock build(long firstIndex, long term, long groupUid) {
         if (entryCount == 0) {

@@ -12,7 +12,6 @@ import io.flotilla.model.ReplicaKey;
 import io.flotilla.model.Update;
 import io.flotilla.spi.RandomSource;
 import java.util.List;
-import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -445,11 +444,6 @@ public final class RaftNode {
     /** Describes why the replica makes no progress, such as which members do not respond; otherwise null. */
     public @Nullable String problem(long nowNs) {
         return Status.of(raft(), nowNs);
-    }
-
-    /** The {@link #problem}, or "ok". */
-    public String status(long nowNs) {
-        return Objects.requireNonNullElse(problem(nowNs), "ok");
     }
 
     /** On a leader, each member's match index by replica id. Empty on other replicas. */

@@ -32,11 +32,6 @@ public final class Majorities {
                 || (outgoing.length > 0 && count(outgoing, those) * 2 >= outgoing.length);
     }
 
-    /** True for a member that counts in either half. */
-    public boolean decides(long id) {
-        return count(incoming, each -> each == id) + count(outgoing, each -> each == id) > 0;
-    }
-
     private static int count(long[] members, LongPredicate those) {
         int count = 0;
         for (long member : members) {

@@ -198,11 +198,6 @@ public final class ProtocolCluster {
         }
     }
 
-    /** Messages under way. */
-    public List<Message> network() {
-        return network;
-    }
-
     /** Delivers, syncs, reads and applies until nothing moves. */
     public void stabilize() {
         boolean moved = true;

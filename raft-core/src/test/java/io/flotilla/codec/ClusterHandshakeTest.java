@@ -17,7 +17,7 @@ class ClusterHandshakeTest {
         byte[] frame = ClientProtocol.handshake("orders", "a", 0, ClusterId.parse(id));
         int emptyAddressAndPositions = Short.BYTES + 8 * Long.BYTES;
         assertThat(frame)
-                .hasSize(ClientProtocol.handshake("orders", "a").length
+                .hasSize(ClientProtocol.handshake("orders", "a", 0, null).length
                         + emptyAddressAndPositions
                         + Short.BYTES
                         + id.length())

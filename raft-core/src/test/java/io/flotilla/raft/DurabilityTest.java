@@ -174,8 +174,8 @@ class DurabilityTest {
     void followerStatusReportsWaitingForTheLogStore() {
         ProtocolNode node = Solo.follower(3, 1);
         node.step(Solo.replicate(2, 1, 0, 0, 1, 1));
-        assertThat(node.raft().status(0)).isEqualTo("waiting for the log store: commit 1, durable 0, last 1");
+        assertThat(node.raft().problem(0)).isEqualTo("waiting for the log store: commit 1, durable 0, last 1");
         node.sync();
-        assertThat(node.raft().status(0)).isEqualTo("ok");
+        assertThat(node.raft().problem(0)).isNull();
     }
 }

@@ -33,7 +33,7 @@ class FlowControlTest {
         leader.step(new LocalInput.Compact(2));
         leader.step(Solo.reject(2, 2, 3, 0, 0));
         leader.takeSent();
-        assertThat(leader.raft().status(0)).contains("replica 2 needs a snapshot");
+        assertThat(leader.raft().problem(0)).contains("replica 2 needs a snapshot");
         return leader;
     }
 
@@ -117,7 +117,7 @@ class FlowControlTest {
     void unreachableMemberStillNeedsItsSnapshot() {
         ProtocolNode leader = leaderWithoutWhatReplica2Needs();
         leader.step(new LocalInput.Unreachable(2));
-        assertThat(leader.raft().status(0)).contains("replica 2 needs a snapshot");
+        assertThat(leader.raft().problem(0)).contains("replica 2 needs a snapshot");
     }
 
     @Test
@@ -153,7 +153,7 @@ class FlowControlTest {
         leader.step(new LocalInput.Compact(4));
         leader.step(Solo.ack(2, 1, 2));
         assertSends(leader);
-        assertThat(leader.raft().status(0))
+        assertThat(leader.raft().problem(0))
                 .contains("replica 2 needs a snapshot: its match index is 2, the log begins at 5");
     }
 

@@ -22,7 +22,7 @@ class RaftNodeTest {
             assertThat(node.raft().term()).isEqualTo(1);
             assertThat(node.raft().commitIndex()).isEqualTo(1);
             assertThat(node.raft().hasCommittedInTerm()).isTrue();
-            assertThat(node.raft().status(cluster.nowNs())).isEqualTo("ok");
+            assertThat(node.raft().problem(cluster.nowNs())).isNull();
         }
     }
 
@@ -77,7 +77,7 @@ class RaftNodeTest {
         cluster.run(3 * SECOND);
         assertThat(cluster.leader()).isSameAs(leader);
         assertThat(cluster.node(1).appliedIndex()).isEqualTo(leader.appliedIndex());
-        assertThat(leader.raft().status(cluster.nowNs())).isEqualTo("ok");
+        assertThat(leader.raft().problem(cluster.nowNs())).isNull();
     }
 
     @Test

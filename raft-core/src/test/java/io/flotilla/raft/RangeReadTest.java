@@ -48,16 +48,12 @@ class RangeReadTest {
         leader.takeSent();
     }
 
-    private static String status(ProtocolNode leader) {
-        return leader.raft().status(0);
-    }
-
     @Test
     void aRangeThatTheStoreDoesNotHaveIsTriedAgainAfterAHeartbeat() {
         ProtocolNode leader = reading();
         leader.step(new LocalInput.RangeRead(2, 1, List.of()));
         assertThat(leader.takeSent()).isEmpty();
-        assertThat(status(leader)).contains("2 PROBE match 0 next 1 paused");
+        assertThat(leader.raft().problem(0)).contains("2 PROBE match 0 next 1 paused");
         leader.step(new LocalInput.HeartbeatDue());
         leader.takeSent();
         leader.step(Solo.answer(2, 2, 0));
@@ -74,7 +70,8 @@ class RangeReadTest {
         leader.step(new LocalInput.Compact(2));
         leader.step(new LocalInput.RangeRead(2, 1, blocks));
         assertThat(Solo.sentTo(2, leader, Replicate.class)).isEmpty();
-        assertThat(status(leader)).contains("replica 2 needs a snapshot: its match index is 0, the log begins at 3");
+        assertThat(leader.raft().problem(0))
+                .contains("replica 2 needs a snapshot: its match index is 0, the log begins at 3");
     }
 
     @Test
@@ -85,7 +82,8 @@ class RangeReadTest {
         leader.step(new LocalInput.Compact(2));
         leader.step(Solo.ack(2, 2, 0));
         assertThat(leader.ranges()).isEmpty();
-        assertThat(status(leader)).contains("replica 2 needs a snapshot: its match index is 0, the log begins at 3");
+        assertThat(leader.raft().problem(0))
+                .contains("replica 2 needs a snapshot: its match index is 0, the log begins at 3");
     }
 
     @Test
@@ -104,7 +102,7 @@ class RangeReadTest {
         ProtocolNode all = reading();
         all.step(Solo.ack(2, 2, 4));
         assertThat(all.ranges()).hasSize(1);
-        assertThat(status(all)).doesNotContain("replica 2");
+        assertThat(all.raft().problem(0)).doesNotContain("replica 2");
     }
 
     @Test

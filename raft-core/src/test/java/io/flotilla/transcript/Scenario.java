@@ -23,6 +23,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -301,7 +302,7 @@ final class Scenario {
         RaftNode raft = node.raft();
         trace.line(node.id() + " " + raft.role() + " term " + raft.term() + " leader " + raft.leaderId() + " commit "
                 + raft.commitIndex() + " applied " + node.appliedIndex() + " durable " + raft.durableIndex() + " last "
-                + raft.lastIndex() + ": " + raft.status(nowNs));
+                + raft.lastIndex() + ": " + Objects.requireNonNullElse(raft.problem(nowNs), "ok"));
     }
 
     /** The node's durable entries, as runs of one term. */

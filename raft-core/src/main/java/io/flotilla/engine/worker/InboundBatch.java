@@ -42,10 +42,6 @@ public final class InboundBatch {
         }
     }
 
-    boolean isEmpty() {
-        return messages.isEmpty() && requests.isEmpty() && responses.isEmpty();
-    }
-
     public Invitation invitation(Message.Invite invite) {
         return new Invitation(
                 invite.groupId(), invite.groupUid(), invite.to(), invite.from(), fromHost, fromStore, false);

@@ -31,10 +31,6 @@ final class CallTable {
         this.onExpired = onExpired;
     }
 
-    boolean isEmpty() {
-        return calls.isEmpty();
-    }
-
     boolean contains(RemoteCall call) {
         return calls.contains(call);
     }

@@ -50,7 +50,7 @@ final class RawClient implements ClientTransport.DialListener {
 
     @Override
     public void onConnected(@Nullable String certifiedHostId) {
-        send(ClientProtocol.handshake("sim", "raw"));
+        send(ClientProtocol.handshake("sim", "raw", 0, null));
     }
 
     @Override

@@ -32,10 +32,6 @@ final class DominanceSet {
         return true;
     }
 
-    int size() {
-        return size;
-    }
-
     List<Branch> all() {
         List<Branch> all = new ArrayList<>(size);
         alike.values().forEach(all::addAll);

@@ -1,7 +1,6 @@
 package io.flotilla.history;
 
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,13 +11,6 @@ import org.jspecify.annotations.Nullable;
  * @param column of its first character in its line, from 1, counted in characters (code points)
  */
 record Json(@Nullable Object value, int column) {
-
-    /** The entries, if this is an object. */
-    @SuppressWarnings("unchecked") // the parser makes no other maps
-    @Nullable
-    Map<String, Json> object() {
-        return value instanceof Map<?, ?> ? (Map<String, Json>) value : null;
-    }
 
     /** The elements, if this is an array. */
     @SuppressWarnings("unchecked") // the parser makes no other lists

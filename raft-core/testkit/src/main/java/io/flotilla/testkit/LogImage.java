@@ -3,7 +3,6 @@ package io.flotilla.testkit;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.ReplicaKey;
-import io.flotilla.model.TermRuns;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.LogSize;
 import io.flotilla.spi.RecoveredLog;
@@ -151,11 +150,5 @@ final class LogImage {
     private ReplicaImage outlineOf(ReplicaKey key) {
         ReplicaImage image = replicas.get(key);
         return image == null ? new ReplicaImage() : image.outlineCopy();
-    }
-
-    /** The terms that a replica's log has, for tests that compare two stores. */
-    TermRuns terms(ReplicaKey key) {
-        ReplicaImage image = replicas.get(key);
-        return image == null ? new TermRuns(0, 0) : image.recovered(key).terms();
     }
 }
