@@ -446,7 +446,7 @@ public final class NodeHost implements GroupCaller, AutoCloseable {
         requireOpen();
         SortedMap<String, String> book = NodeHostConfig.addressBook(hostIdToAddress);
         try {
-            host.engine.addresses().setConfiguredAddresses(book);
+            host.engine.network().addresses().setConfiguredAddresses(book);
         } catch (IllegalArgumentException e) {
             throw new FlotillaException.InvalidRequest(String.valueOf(e.getMessage()), e);
         }
@@ -458,7 +458,7 @@ public final class NodeHost implements GroupCaller, AutoCloseable {
      */
     public SortedMap<String, String> addresses() {
         requireOpen();
-        return host.engine.addresses().addresses();
+        return host.engine.network().addresses().addresses();
     }
 
     /** The address that this host listens on. */

@@ -7,6 +7,11 @@ import org.jspecify.annotations.Nullable;
 
 /** A host-level message, which is not addressed to a replica. */
 public sealed interface HostMessage {
+    /** A message for the step worker that owns a group. */
+    sealed interface ForGroup extends HostMessage {
+        long groupId();
+    }
+
     /** The sender has durably recorded the receiver's store incarnation. */
     record Pinned(long storeIncarnation) implements HostMessage {}
 
@@ -29,19 +34,19 @@ public sealed interface HostMessage {
      * @param membership of the sender's group
      */
     record BootstrapConflict(long groupId, long groupUid, boolean hasCommands, boolean isAnswer, Membership membership)
-            implements HostMessage {}
+            implements ForGroup {}
 
     /**
      * Asks whether a replica was removed, because it gets no messages from its group. If the receiver knows of the
      * removal, it replies with a removal notice.
      */
-    record RemovalQuery(long groupId, long groupUid, long replicaId) implements HostMessage {}
+    record RemovalQuery(long groupId, long groupUid, long replicaId) implements ForGroup {}
 
     /**
      * Asks for the leader of a group of which the sender has no replica. The response is a {@link
      * LeaderLookupResponse}.
      */
-    record LeaderLookup(long groupId) implements HostMessage {}
+    record LeaderLookup(long groupId) implements ForGroup {}
 
     /**
      * The leader of a group, as known to the sender's replica.
@@ -49,7 +54,7 @@ public sealed interface HostMessage {
      * @param groupUid the uid of the group; 0 if the sender has no active replica
      * @param leaderHost the leader's host id; empty if unknown
      */
-    record LeaderLookupResponse(long groupId, long groupUid, String leaderHost) implements HostMessage {}
+    record LeaderLookupResponse(long groupId, long groupUid, String leaderHost) implements ForGroup {}
 
     /** A server that the sender is connected to, which the receiver of a {@link LeaderLookupResponse} may not know. */
     record Referral(String hostId, String address) implements HostMessage {}
@@ -136,7 +141,7 @@ public sealed interface HostMessage {
      *     acceptances
      */
     record Support(Step step, long groupId, long groupUid, long replicaId, long term, int worker, long epoch)
-            implements HostMessage {
+            implements ForGroup {
         /** The leader offers, a member accepts, or a member asks for heartbeats again. */
         public enum Step {
             OFFER,
@@ -160,7 +165,7 @@ public sealed interface HostMessage {
      * @param started true if that replica waits to become active; false if the sender never had it
      */
     record InitialMemberQuery(long groupId, long groupUid, long replicaId, long store, boolean started)
-            implements HostMessage {}
+            implements ForGroup {}
 
     /**
      * Answers an {@link InitialMemberQuery}, and repeats its ids.
@@ -174,7 +179,7 @@ public sealed interface HostMessage {
             long store,
             Verdict verdict,
             @Nullable Membership initialMembers)
-            implements HostMessage {
+            implements ForGroup {
         /** The position of a constant is its code on the wire. */
         public enum Verdict {
             /** The sender is an initial member, and accepts the asking replica only with this store. */

@@ -59,7 +59,7 @@ final class ClusterFence {
             throw new HandshakeRefusedException(
                     HandshakeRefusedException.Reason.HOST,
                     "host " + remote.hostId() + " is refused while another process with its log store is connected to "
-                            + engine.identity().hostId()
+                            + engine.network().hostId()
                             + ". After a restart, this ends within seconds. If it runs on a"
                             + " copy of a directory, stop it, and restore a backup under a new deployment instead");
         }
@@ -112,7 +112,7 @@ final class ClusterFence {
     }
 
     private boolean hasKnownStore(Handshake remote) {
-        return engine.incarnations().latestStoreOf(remote.hostId()) == remote.storeIncarnation();
+        return engine.network().incarnations().latestStoreOf(remote.hostId()) == remote.storeIncarnation();
     }
 
     /** Whether this host is connected to another process with the peer's id and log store. */
@@ -121,7 +121,7 @@ final class ClusterFence {
         if (process == null || process == remote.processIncarnation() || !hasKnownStore(remote)) {
             return false;
         }
-        ConnectionInfo connection = engine.links().transport().connections().get(remote.hostId());
+        ConnectionInfo connection = engine.network().connections().get(remote.hostId());
         return connection != null && connection.connected();
     }
 }

@@ -12,7 +12,6 @@ import io.flotilla.engine.identity.DestroyedGroups;
 import io.flotilla.engine.identity.HostIdentity;
 import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.engine.identity.RecordKeys;
-import io.flotilla.engine.identity.RefusedHosts;
 import io.flotilla.engine.log.LogBudget;
 import io.flotilla.engine.log.LogReader;
 import io.flotilla.engine.log.LogWriter;
@@ -64,7 +63,7 @@ public final class Engine {
 
     private final EngineContext context;
     private final LogDb store;
-    private final HostIdentity identity;
+    private final long processIncarnation;
     private final HostNetwork network;
     private final EngineHealth health;
     private final RollbackDetector rollbackDetector;
@@ -102,12 +101,12 @@ public final class Engine {
         this.joinsUntilBootstrap = config.resolver() != null && config.joining() == null;
         this.workers = new StepWorkers(transport);
         boolean hasJoined = HostIdentity.hasJoined(store.records());
-        this.identity = establishIdentity(config, store, random);
+        HostIdentity identity = establishIdentity(config, store, random);
         identity.recordAddress(store, config.listenAddress());
         PeerIncarnations incarnations =
                 HostIdentity.readIncarnations(store.records(), identity, config.applicationVersion());
         this.joinRecord = new JoinRecord(identity, workers, hasJoined, Objects.equals(config.joining(), true));
-        long processIncarnation = random.nextLong();
+        this.processIncarnation = random.nextLong();
         this.rollbackDetector = new RollbackDetector(
                 workers,
                 incarnations,
@@ -154,7 +153,7 @@ public final class Engine {
 
     private void onGuardChanged() {
         if (!disableIfSuperseded()) {
-            addresses().reconnect();
+            network.addresses().reconnect();
         }
     }
 
@@ -169,8 +168,9 @@ public final class Engine {
     private EngineContext createContext(NodeHostConfig config, RandomSource random, GroupEvents events) {
         EngineConfig engine = config.engine();
         Clock clock = network.clock();
-        InternalLimits limits = InternalLimits.of(config.agentRunner());
-        LogDb log = InternalLimits.Source.of(config.agentRunner()).wrap(store);
+        InternalLimits.Source source = InternalLimits.Source.of(config.agentRunner());
+        InternalLimits limits = source.internalLimits();
+        LogDb log = source.wrap(store);
         Measurements metrics = new Measurements(config.metrics(), clock);
         Completions completions = new Completions(config.completionExecutor());
         AgentRunner runner = Objects.requireNonNullElseGet(
@@ -182,8 +182,7 @@ public final class Engine {
                 new MessageLimits(config.maxMessageBytes()),
                 clock,
                 random,
-                links().transport(),
-                links(),
+                network.links(),
                 new LogWriter(log, clock, workers::postToAll, rollbackDetector, metrics),
                 new LogReader(log, clock),
                 threads,
@@ -200,11 +199,11 @@ public final class Engine {
                 new StoreStall(engine.stepWorkers()),
                 new RequestMemory(engine.maxBytesInMemory(), clock),
                 new LogBudget(engine, limits, store::capacity),
-                incarnations(),
+                network.incarnations(),
                 rollbackDetector::sendStorePosition,
                 host -> !rollbackDetector.isTrusted(host),
                 events,
-                addresses(),
+                network.addresses(),
                 new DestroyedGroups(store.records()),
                 metrics,
                 new GroupLog(clock),
@@ -212,9 +211,9 @@ public final class Engine {
     }
 
     private void startAgents(boolean mayHost) {
-        AgentRunner threads = threads().runner();
+        AgentRunner threads = threads().runner;
         AgentRunner loop = context.config().hostOnEventLoop() && mayHost
-                ? context.transport().eventLoopRunner()
+                ? network.links().transport().eventLoopRunner()
                 : null;
         AgentRunner.Running writer = threads.start(context.logWriter(), watch);
         context.logWriter().setAgentHandle(writer);
@@ -239,7 +238,7 @@ public final class Engine {
      * @param members tells which hosts the replicas of this host need at present
      */
     public AgentRunner.Running startPeerExpiry(Supplier<Predicate<String>> members) {
-        return threads().startAgent(new PeerExpiry(clock(), peerRecords, members));
+        return threads().startAgent(new PeerExpiry(network.clock(), peerRecords, members));
     }
 
     /** Call before a replica starts. */
@@ -279,7 +278,7 @@ public final class Engine {
 
     /** Tells the peers that this host is closing and has never had a replica, so that they can forget it. */
     public void announceLeaving() {
-        workers.broadcast(new HostMessage.Leaving(dispatcher.processIncarnation()));
+        workers.broadcast(new HostMessage.Leaving(processIncarnation));
     }
 
     /**
@@ -310,20 +309,8 @@ public final class Engine {
         return workers;
     }
 
-    public PeerLinks links() {
-        return network.links();
-    }
-
     GroupEvents events() {
         return context.events();
-    }
-
-    public RefusedHosts refusedHosts() {
-        return incarnations().refused();
-    }
-
-    public Clock clock() {
-        return network.clock();
     }
 
     /** The handshake's feature bits for hibernation and for support (relying on pulses instead of heartbeats). */
@@ -368,10 +355,6 @@ public final class Engine {
         context.starts().end(groupId, meter);
     }
 
-    public HostIdentity identity() {
-        return identity;
-    }
-
     public HostSnapshots snapshots() {
         return context.transfers().storage();
     }
@@ -389,10 +372,6 @@ public final class Engine {
         return context.memory();
     }
 
-    public PeerIncarnations incarnations() {
-        return network.incarnations();
-    }
-
     RollbackDetector rollbackDetector() {
         return rollbackDetector;
     }
@@ -403,7 +382,7 @@ public final class Engine {
 
     /** Makes the log store flush, so that an idle disk is measured too. The write changes nothing. */
     public void probeStore(Runnable whenDurable) {
-        workers.saveRecord(identity.recordWrite(), whenDurable);
+        workers.saveRecord(network.identity().recordWrite(), whenDurable);
     }
 
     /** Describes each call into user code that has not returned in time. */
@@ -431,7 +410,7 @@ public final class Engine {
             worker.counters().gauges().published().forEach(all::add);
         }
         all.add("memory_lent_bytes", memory().budget().reservedBytes());
-        all.add("credit_held_bytes", links().heldCreditBytes());
+        all.add("credit_held_bytes", network.links().heldCreditBytes());
         HostThreads threads = threads();
         all.add(
                 "user_work",
@@ -444,10 +423,6 @@ public final class Engine {
         return context.logBudget();
     }
 
-    public AddressBook addresses() {
-        return network.addresses();
-    }
-
     /**
      * Transfers the leaderships, closes the state machines with {@code lastWork}, fails pending calls, and closes the
      * store. Blocks while state machines keep closing; a step that hangs is abandoned.
@@ -458,7 +433,7 @@ public final class Engine {
      */
     public boolean close(
             CompletableFuture<?> starts, List<Runnable> lastWork, Supplier<List<WriteBatch.RecordWrite>> lastRecords) {
-        EngineShutdown shutdown = new EngineShutdown(context, ActiveReplicas.stoppedError("host " + identity.hostId()));
+        EngineShutdown shutdown = new EngineShutdown(context, ActiveReplicas.stoppedError("host " + network.hostId()));
         shutdown.awaitStarts(starts);
         setLeaderCalls(LeaderCalls.NONE); // a closing host can store no results
         shutdown.awaitDrain(

@@ -27,7 +27,6 @@ import io.flotilla.request.MessageLimits;
 import io.flotilla.request.RequestMemory;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.RandomSource;
-import io.flotilla.spi.Transport;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -47,7 +46,6 @@ record EngineContext(
         MessageLimits messageLimits,
         Clock clock,
         RandomSource random,
-        Transport transport,
         PeerLinks links,
         LogWriter logWriter,
         LogReader logReader,
@@ -68,7 +66,7 @@ record EngineContext(
         GroupLog groupLog,
         AtomicReference<LeaderCalls> leaderCalls) {
     Peers peers() {
-        return new Peers(incarnations, addresses, transport);
+        return new Peers(incarnations, addresses, links.transport());
     }
 
     HostResources resources() {
@@ -79,7 +77,7 @@ record EngineContext(
                 config.applyWithStep(),
                 completions,
                 () -> Objects.requireNonNull(leaderCalls.get()),
-                transfers.diskSpace(),
+                transfers.storage().space(),
                 metrics,
                 groupLog);
     }
@@ -90,7 +88,6 @@ record EngineContext(
                 destroyed,
                 memory,
                 events,
-                metrics,
                 messageLimits,
                 limits.pacedRounds(),
                 MemoryShares.waitingResponses(config));

@@ -41,7 +41,7 @@ final class EngineShutdown {
 
     EngineShutdown(EngineContext context, FlotillaException cause) {
         this.context = context;
-        this.threads = context.threads().runner();
+        this.threads = context.threads().runner;
         this.cause = cause;
     }
 
@@ -72,7 +72,7 @@ final class EngineShutdown {
     }
 
     void closeTransport() {
-        runStep("close the transport", context.transport()::close);
+        runStep("close the transport", context.links().transport()::close);
     }
 
     /**

@@ -6,12 +6,18 @@ import io.flotilla.engine.identity.AddressBook;
 import io.flotilla.engine.identity.HostIdentity;
 import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.spi.Clock;
+import io.flotilla.spi.Transport.ConnectionInfo;
+import java.util.Map;
 
 /** A host's identity, what it knows of its peers, and the clock that times their links. Thread safe. */
 public record HostNetwork(
         HostIdentity identity, PeerIncarnations incarnations, AddressBook addresses, PeerLinks links, Clock clock) {
     public String hostId() {
         return identity.hostId();
+    }
+
+    public Map<String, ConnectionInfo> connections() {
+        return links.transport().connections();
     }
 
     /** The highest application version that this host can apply. */

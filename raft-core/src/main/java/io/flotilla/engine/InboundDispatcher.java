@@ -12,6 +12,7 @@ import io.flotilla.codec.MessageDecoder;
 import io.flotilla.codec.RequestCodec;
 import io.flotilla.config.Limits;
 import io.flotilla.engine.identity.HostIdentity;
+import io.flotilla.engine.identity.PeerLoads;
 import io.flotilla.engine.identity.RefusedHosts;
 import io.flotilla.engine.routing.RequestRouter;
 import io.flotilla.engine.worker.InboundBatch;
@@ -33,17 +34,20 @@ final class InboundDispatcher implements TransportListener {
     private final StepWorkers workers;
     private final PeerRecords records;
     private final HostIdentity identity;
+    private final HostNetwork network;
+    private final RefusedHosts refused;
     private final long processIncarnation;
     private final @Nullable ClusterFence fence;
     private final ThreadLocal<MessageDecoder> decoders = ThreadLocal.withInitial(MessageDecoder::new);
     private final AtomicLong framesDropped = new AtomicLong();
-    private final AtomicLong framesUnknown = new AtomicLong();
 
     InboundDispatcher(Engine engine, PeerRecords records, long processIncarnation) {
         this.engine = engine;
         this.workers = engine.workers();
         this.records = records;
-        this.identity = engine.identity();
+        this.network = engine.network();
+        this.identity = network.identity();
+        this.refused = network.incarnations().refused();
         this.processIncarnation = processIncarnation;
         ClusterGuard guard = engine.clusterGuard();
         this.fence = guard == null ? null : new ClusterFence(guard, engine);
@@ -54,10 +58,6 @@ final class InboundDispatcher implements TransportListener {
      */
     long framesDropped() {
         return framesDropped.get();
-    }
-
-    long processIncarnation() {
-        return processIncarnation;
     }
 
     @Override
@@ -81,11 +81,11 @@ final class InboundDispatcher implements TransportListener {
                         | (fence == null ? 0 : Handshake.CLUSTER_IDS)
                         | engine.livenessFeatures()
                         | engine.recentFeatures()
-                        | engine.incarnations().ownFeatures()
+                        | network.incarnations().ownFeatures()
                         | (engine.hasHadReplica() ? 0 : Handshake.NEVER_A_MEMBER)
                         | (engine.mayReplacePinnedStore() ? Handshake.JOINS : 0),
                 hostId,
-                engine.addresses().ownAddress(),
+                network.addresses().ownAddress(),
                 engine.rollbackDetector().position(),
                 engine.rollbackDetector().lastSeenPosition(hostId),
                 fence == null ? null : fence.id(),
@@ -116,15 +116,11 @@ final class InboundDispatcher implements TransportListener {
             fence.checkHandshake(remote, expectedHostId != null);
         }
         String hostId = remote.hostId();
-        Long pinned = engine.incarnations().pinnedOrPendingStore(hostId);
+        Long pinned = network.incarnations().pinnedOrPendingStore(hostId);
         boolean joins = (remote.features() & Handshake.JOINS) != 0;
         if (pinned != null && pinned != remote.storeIncarnation() && !joins) {
-            engine.refusedHosts()
-                    .onRefused(
-                            hostId,
-                            pinned,
-                            remote.storeIncarnation(),
-                            engine.clock().nanoTime());
+            refused.onRefused(
+                    hostId, pinned, remote.storeIncarnation(), network.clock().nanoTime());
             throw new HandshakeRefusedException(
                     Reason.STORE_INCARNATION,
                     RefusedHosts.describeNewStore(hostId, remote.storeIncarnation())
@@ -137,9 +133,10 @@ final class InboundDispatcher implements TransportListener {
         engine.rollbackDetector().validateHandshake(remote, expectedHostId != null);
         records.onHandshake(remote);
         // Only now, so that a membership change finds either the refusal or the new store.
-        engine.refusedHosts().onAccepted(hostId, remote.storeIncarnation());
-        engine.links().silences(hostId).onProcess(remote.processIncarnation());
-        engine.links().onHandshake(hostId, (remote.features() & engine.recentFeatures() & Handshake.FLOW_CONTROL) != 0);
+        refused.onAccepted(hostId, remote.storeIncarnation());
+        network.links().silences(hostId).onProcess(remote.processIncarnation());
+        network.links()
+                .onHandshake(hostId, (remote.features() & engine.recentFeatures() & Handshake.FLOW_CONTROL) != 0);
         if (expectedHostId == null) {
             if (fence != null) {
                 fence.onInbound(remote);
@@ -166,7 +163,7 @@ final class InboundDispatcher implements TransportListener {
         String message = "host " + client + ", which has no replicas, is refused: it knows host " + identity.hostId()
                 + " with a store that was wiped or replaced. If the cluster was restored, move the directory of "
                 + client + " aside";
-        engine.refusedHosts().onRefused(client, message, engine.clock().nanoTime());
+        refused.onRefused(client, message, network.clock().nanoTime());
         return message;
     }
 
@@ -222,10 +219,9 @@ final class InboundDispatcher implements TransportListener {
         }
         FrameType type = FrameCodec.type(buffer, offset);
         if (type == null) {
-            framesUnknown.incrementAndGet();
             return;
         }
-        engine.links().onFrame(fromHostId, type, buffer, offset, length);
+        network.links().onFrame(fromHostId, type, buffer, offset, length);
         switch (type) {
             case MESSAGES, CONTROL -> onMessages(fromHostId, buffer, offset, length);
             case REQUEST -> onRequests(fromHostId, buffer, offset, length);
@@ -233,13 +229,12 @@ final class InboundDispatcher implements TransportListener {
             case HOST -> HostCodec.decode(buffer, offset, length, message -> onHostMessage(fromHostId, message));
             case HANDSHAKE, HANDSHAKE_REFUSED ->
                 throw new BadFrameException("unexpected handshake on an established connection");
-            case RECEIPT_REQUEST, RECEIPT -> {}
-            case ASLEEP -> framesUnknown.incrementAndGet();
+            case RECEIPT_REQUEST, RECEIPT, ASLEEP -> {}
         }
     }
 
     private void onMessages(String from, DirectBuffer buffer, int offset, int length) throws BadFrameException {
-        if (!engine.incarnations().isPinned(from) || !engine.rollbackDetector().isTrusted(from)) {
+        if (!network.incarnations().isPinned(from) || !engine.rollbackDetector().isTrusted(from)) {
             framesDropped
                     .incrementAndGet(); // votes and acknowledgements count only once the sender's store is recorded
             return;
@@ -259,18 +254,18 @@ final class InboundDispatcher implements TransportListener {
     private InboundBatch batchFor(@Nullable InboundBatch[] batches, String from, int length, int worker) {
         InboundBatch batch = batches[worker];
         if (batch == null) {
-            batch = new InboundBatch(from, engine.incarnations(), length);
+            batch = new InboundBatch(from, network.incarnations(), length);
             batches[worker] = batch;
         }
         return batch;
     }
 
     private void onRequests(String from, DirectBuffer buffer, int offset, int length) throws BadFrameException {
-        if (!engine.incarnations().isPinned(from)) {
+        if (!network.incarnations().isPinned(from)) {
             framesDropped.incrementAndGet();
             return;
         }
-        if (engine.incarnations().isClientOfFormerStore(from) && !engine.mayReplacePinnedStore()) {
+        if (network.incarnations().isClientOfFormerStore(from) && !engine.mayReplacePinnedStore()) {
             // It connected before this host bootstrapped a group, so its handshake was accepted.
             reportClientOfEarlierStore(from);
             framesDropped.incrementAndGet();
@@ -308,51 +303,34 @@ final class InboundDispatcher implements TransportListener {
     }
 
     private void onHostMessage(String from, HostMessage message) {
+        PeerLoads loads = network.incarnations().loads();
         if (message instanceof HostMessage.Pinned pinned) {
             records.onPinnedBy(from, pinned.storeIncarnation());
         } else if (message instanceof HostMessage.Leaving leaving) {
             records.onLeaving(from, leaving.processIncarnation());
         } else if (message instanceof HostMessage.Referral referral) {
-            engine.addresses().onReferral(from, referral.hostId(), referral.address());
+            network.addresses().onReferral(from, referral.hostId(), referral.address());
         } else if (message instanceof HostMessage.StoreAt at) {
             engine.rollbackDetector().onStoreAt(from, at.point());
-        } else if (message instanceof HostMessage.BootstrapConflict other) {
-            workers.of(other.groupId()).post(new WorkerEvent.FromHost(other, from));
-        } else if (message instanceof HostMessage.RemovalQuery orphan) {
-            workers.of(orphan.groupId()).post(new WorkerEvent.FromHost(orphan, from));
-        } else if (message instanceof HostMessage.LeaderLookup wanted) {
-            workers.of(wanted.groupId()).post(new WorkerEvent.FromHost(wanted, from));
+        } else if (message instanceof HostMessage.ForGroup forGroup) {
+            workers.of(forGroup.groupId()).post(new WorkerEvent.FromHost(forGroup, from));
         } else if (message instanceof HostMessage.Destroyed destroyed) {
             workers.of(destroyed.groupId()).post(new WorkerEvent.Destroyed(destroyed));
         } else if (message instanceof HostMessage.Draining state) {
-            engine.incarnations()
-                    .loads()
-                    .onDraining(from, state.draining(), engine.clock().nanoTime());
+            loads.onDraining(from, state.draining(), network.clock().nanoTime());
         } else if (message instanceof HostMessage.LeaderCount count) {
-            engine.incarnations()
-                    .loads()
-                    .onLeaderCount(from, count.leaders(), engine.clock().nanoTime());
+            loads.onLeaderCount(from, count.leaders(), network.clock().nanoTime());
         } else if (message instanceof HostMessage.Condition condition) {
-            engine.incarnations()
-                    .loads()
-                    .onCondition(from, condition, engine.clock().nanoTime());
+            loads.onCondition(from, condition, network.clock().nanoTime());
         } else if (message instanceof HostMessage.StateDisk disk) {
-            engine.snapshots().space().reports().put(from, disk, engine.clock().nanoTime());
+            engine.snapshots().space().reports().put(from, disk, network.clock().nanoTime());
         } else if (message instanceof HostMessage.BadLinks links) {
-            engine.incarnations().loads().onBadLinks(from, links, engine.clock().nanoTime());
+            loads.onBadLinks(from, links, network.clock().nanoTime());
         } else if (message instanceof HostMessage.Pulse pulse) {
-            engine.links().silences(from).onPulse(pulse.timeoutMs());
+            network.links().silences(from).onPulse(pulse.timeoutMs());
             workers.postToAll(new WorkerEvent.FromHost(pulse, from));
-        } else if (message instanceof HostMessage.Support support) {
-            workers.of(support.groupId()).post(new WorkerEvent.FromHost(support, from));
         } else if (message instanceof HostMessage.PeerFeatures report) {
             records.onFeatures(report);
-        } else if (message instanceof HostMessage.InitialMemberQuery query) {
-            workers.of(query.groupId()).post(new WorkerEvent.FromHost(query, from));
-        } else if (message instanceof HostMessage.InitialMemberAnswer answer) {
-            workers.of(answer.groupId()).post(new WorkerEvent.FromHost(answer, from));
-        } else if (message instanceof HostMessage.LeaderLookupResponse at) {
-            workers.of(at.groupId()).post(new WorkerEvent.FromHost(at, from));
         } else if (message instanceof HostMessage.Bootstrap bootstrap) {
             onBootstrapMessage(from, bootstrap);
         }
@@ -377,7 +355,7 @@ final class InboundDispatcher implements TransportListener {
 
     @Override
     public long progressTimeoutNs() {
-        return engine.links().timings().probeTimeoutNs();
+        return network.links().timings().probeTimeoutNs();
     }
 
     @Override
@@ -389,14 +367,14 @@ final class InboundDispatcher implements TransportListener {
 
     @Override
     public void onConnected(String hostId) {
-        engine.links().onConnected(hostId);
+        network.links().onConnected(hostId);
         workers.postToAll(new WorkerEvent.Connected(hostId));
         engine.rollbackDetector().onConnected(hostId);
     }
 
     @Override
     public void onUnreachable(String hostId) {
-        engine.links().onConnectionChanged(hostId);
+        network.links().onConnectionChanged(hostId);
         workers.postToAll(new WorkerEvent.Unreachable(hostId));
     }
 

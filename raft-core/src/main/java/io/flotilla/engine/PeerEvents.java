@@ -70,7 +70,7 @@ record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
      */
     void repeatAnnouncements() {
         Map<String, Transport.ConnectionInfo> connections =
-                new TreeMap<>(parts.context.transport().connections());
+                new TreeMap<>(parts.context.links().transport().connections());
         Set<String> connected = new TreeSet<>();
         connections.forEach((host, connection) -> {
             Long pin = peers.durablePin(host);

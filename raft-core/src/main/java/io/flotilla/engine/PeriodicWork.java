@@ -117,6 +117,6 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers, FrameDelivery frames) i
         parts.context.starts().sample(parts.timers.nowNs());
         parts.snapshotScheduler.replaceSlowSaves(parts.timers.nowNs());
         parts.hibernation.onHeartbeatInterval(storeStalled);
-        parts.hibernation.retryUnstartedMembers(parts.context.transport());
+        parts.hibernation.retryUnstartedMembers(parts.context.links().transport());
     }
 }

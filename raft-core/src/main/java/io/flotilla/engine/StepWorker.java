@@ -61,7 +61,7 @@ public final class StepWorker implements EngineAgent {
     private final ActiveReplicas groups;
     private final FrameDelivery frames;
     private final EventDelivery events;
-    private final PeriodicWork periodic;
+    final PeriodicWork periodic;
     /** The request that is being routed. No queue has it then, so a crash would lose it. */
     private @Nullable Request routing;
 
@@ -109,10 +109,6 @@ public final class StepWorker implements EngineAgent {
     /** Sets the handle that wakes the worker. Until then, inputs only queue. */
     void setAgentHandle(AgentHandle running) {
         inbox.setAgentHandle(running);
-    }
-
-    PeriodicWork periodicWork() {
-        return periodic;
     }
 
     Counters counters() {

@@ -123,7 +123,7 @@ final class ThreadWatch implements EngineAgent, AgentRunner.FailureListener {
                 onFailure(workers.get(i), threadEnded);
             }
         }
-        String network = cause == null ? context.transport().failure() : null;
+        String network = cause == null ? context.links().transport().failure() : null;
         if (network != null) {
             OutOfMemoryExit.exitIfEnabled();
             description = network;

@@ -107,7 +107,10 @@ final class WorkerParts {
         server = new PeerRequestServer(routing, router, groups, timers, inbox, outbound, userCode);
         snapshotSender = new SnapshotSender(context.transfers(), inbox, timers, groups, outbound);
         compaction = new Compaction(
-                groups, timers, context.incarnations(), context.transfers().diskSpace());
+                groups,
+                timers,
+                context.incarnations(),
+                context.transfers().storage().space());
         reclaimer = new LogReclaimer(number, context.logBudget(), groups, timers, compaction);
         snapshotScheduler = createSnapshotScheduler();
         deletion = new ReplicaDeletion(
@@ -142,7 +145,7 @@ final class WorkerParts {
                 bootstrapQueries,
                 context.incarnations().peerGroups());
         conflicts = new BootstrapConflicts(groups, lifecycle, timers, outbound);
-        removalProbe = new RemovalProbe(context.transport(), groups, outbound);
+        removalProbe = new RemovalProbe(context.links().transport(), groups, outbound);
         records = new RecordWrites(writes, services);
         readStall = new ReadStall(context.logReader());
     }

@@ -42,7 +42,6 @@ final class WorkerServices implements ReplicaServices, SteadyReplicas.Output {
     private final WorkerParts parts;
     private final HostResources host;
     private final PeerStatus peers;
-    private final boolean applyWithStep;
 
     /**
      * The last failure that was logged with its stack trace. Repeats omit the trace, because a disk failure gives many
@@ -52,7 +51,6 @@ final class WorkerServices implements ReplicaServices, SteadyReplicas.Output {
 
     WorkerServices(WorkerParts parts) {
         this.parts = parts;
-        this.applyWithStep = parts.context.config().applyWithStep();
         this.host = parts.context.resources();
         this.peers = new WorkerPeers(parts.context, parts.timers);
     }
@@ -126,7 +124,7 @@ final class WorkerServices implements ReplicaServices, SteadyReplicas.Output {
 
     @Override
     public void apply(ApplyTask task) {
-        if (applyWithStep && !task.mayBlock()) {
+        if (host.appliesOnStepWorker() && !task.mayBlock()) {
             task.run();
             task.replica().onApplied(task, parts.timers.protocolNowNs());
         } else {
@@ -136,9 +134,10 @@ final class WorkerServices implements ReplicaServices, SteadyReplicas.Output {
 
     @Override
     public void lookup(LookupTask task) {
-        if (applyWithStep && !task.mayBlock()) {
+        if (host.appliesOnStepWorker() && !task.mayBlock()) {
             task.run();
-        } else if (applyWithStep || !parts.context.threads().readPool.offer(task)) {
+        } else if (host.appliesOnStepWorker()
+                || !parts.context.threads().readPool.offer(task)) {
             parts.userCode.runOnPool(task);
         }
     }

@@ -126,7 +126,8 @@ public final class HostEvents implements GroupEvents {
 
     private boolean isImported(GroupRecord group) {
         return group.groupUid()
-                != GroupUid.of(engine.join().identity().deployment(), group.groupId(), group.initialMembership());
+                != GroupUid.of(
+                        engine.join().network().identity().deployment(), group.groupId(), group.initialMembership());
     }
 
     @Override

@@ -11,8 +11,7 @@ final class UnconnectedHosts {
 
     /** Empty if all are connected; otherwise a text that begins with "; ". */
     static String describe(HostNetwork network, List<String> hosts) {
-        Map<String, Transport.ConnectionInfo> connections =
-                network.links().transport().connections();
+        Map<String, Transport.ConnectionInfo> connections = network.connections();
         StringBuilder text = new StringBuilder();
         for (String host : hosts) {
             Transport.ConnectionInfo connection = connections.get(host);

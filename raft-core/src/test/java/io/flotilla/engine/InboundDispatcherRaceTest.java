@@ -105,7 +105,8 @@ class InboundDispatcherRaceTest {
         byte[] hello = HandshakeCodec.encode(
                 new Handshake(1, 1, "sim", "h2", 5, 1, Lane.MESSAGES, Limits.MAX_FRAME_BYTES, 0, "h1"));
         String from = transport.listener().accept(new UnsafeBuffer(hello), 0, hello.length, null, null);
-        await().atMost(Duration.ofSeconds(30)).until(() -> engine.incarnations().isPinned("h2"));
+        await().atMost(Duration.ofSeconds(30))
+                .until(() -> engine.network().incarnations().isPinned("h2"));
         List<Thread> senders = new ArrayList<>();
         List<Throwable> failures = new ArrayList<>();
         for (int t = 0; t < THREADS; t++) {

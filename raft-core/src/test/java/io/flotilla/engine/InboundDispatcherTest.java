@@ -164,9 +164,12 @@ class InboundDispatcherTest {
         accept(of(1, "sim", "h2", 5, max), null, null);
         assertRefused(of(1, "sim", "h2", 6, max), null, null, Reason.STORE_INCARNATION);
         accept(of(1, "sim", "h3", 7, max), null, null);
-        assertThat(engine.refusedHosts().messages()).singleElement().asString().contains("host h2 is refused");
+        assertThat(engine.network().incarnations().refused().messages())
+                .singleElement()
+                .asString()
+                .contains("host h2 is refused");
         accept(of(1, "sim", "h2", 5, max), null, null);
-        assertThat(engine.refusedHosts().messages()).isEmpty();
+        assertThat(engine.network().incarnations().refused().messages()).isEmpty();
     }
 
     @Test
@@ -182,20 +185,20 @@ class InboundDispatcherTest {
 
         accept(calling("new", "h1"), null, null);
 
-        assertThat(engine.addresses().unknownHosts())
+        assertThat(engine.network().addresses().unknownHosts())
                 .hasSize(AddressBook.MAX_UNKNOWN_HOSTS)
                 .contains("new", "client0", "client10")
                 .doesNotContain("client9");
-        assertThat(engine.links().hosts()).doesNotContain("client9");
+        assertThat(engine.network().links().hosts()).doesNotContain("client9");
         assertRefused(of(1, "sim", "client9", 6, Limits.MAX_FRAME_BYTES), null, null, Reason.STORE_INCARNATION);
     }
 
     @Test
     void whereAHostIsCountsOnceItIsLetInAndIsRecorded() throws Exception {
         assertRefused(at("liar:1", "other"), null, null, Reason.DEPLOYMENT);
-        assertThat(engine.addresses().addresses()).containsOnlyKeys("h1");
+        assertThat(engine.network().addresses().addresses()).containsOnlyKeys("h1");
         accept(at("there:2", "sim"), null, null);
-        assertThat(engine.addresses().addresses()).containsEntry("h2", "there:2");
+        assertThat(engine.network().addresses().addresses()).containsEntry("h2", "there:2");
         runAll();
         disk.crash();
         assertThat(disk.open().records()).containsKey(AddressBook.key("h2"));
@@ -220,7 +223,7 @@ class InboundDispatcherTest {
         transport.listener().onFrame("h2", new UnsafeBuffer(request), 0, request.length);
         assertThat(engine.counters()).containsEntry("frames_dropped_inbound", 2L);
         runAll();
-        assertThat(engine.incarnations().isPinned("h2")).isTrue();
+        assertThat(engine.network().incarnations().isPinned("h2")).isTrue();
         transport.listener().onFrame("h2", new UnsafeBuffer(frame), 0, frame.length);
         assertThat(engine.counters()).containsEntry("frames_dropped_inbound", 2L);
     }

@@ -21,7 +21,7 @@ class StepWorkerInboxTest {
 
     private int offerUntilFull(int bytes) {
         int taken = 0;
-        while (worker.offer(new InboundBatch("h2", new PeerIncarnations("h1", 1), bytes))) {
+        while (worker.offer(new InboundBatch("h2", new PeerIncarnations("h1", 1, 0), bytes))) {
             taken++;
             assertThat(taken).isLessThan(ENOUGH);
         }
@@ -29,7 +29,7 @@ class StepWorkerInboxTest {
     }
 
     private long waitingBytes() {
-        worker.periodicWork().runHousekeeping();
+        worker.periodic.runHousekeeping();
         return worker.counters().gauges().published().getOrDefault(WAITING, 0L);
     }
 
@@ -42,7 +42,7 @@ class StepWorkerInboxTest {
     @Test
     void droppedBatchIsNotCountedAsWaiting() {
         int taken = offerUntilFull(10);
-        assertThat(worker.offer(new InboundBatch("h2", new PeerIncarnations("h1", 1), 10)))
+        assertThat(worker.offer(new InboundBatch("h2", new PeerIncarnations("h1", 1, 0), 10)))
                 .isFalse();
         assertThat(waitingBytes()).isEqualTo(10L * taken);
         turnUntilEmpty();
@@ -62,7 +62,7 @@ class StepWorkerInboxTest {
         int bytes = 16 << 20;
         int taken = offerUntilFull(bytes);
         assertThat(taken).isBetween(1, 16);
-        assertThat(worker.offer(new InboundBatch("h2", new PeerIncarnations("h1", 1), 10)))
+        assertThat(worker.offer(new InboundBatch("h2", new PeerIncarnations("h1", 1, 0), 10)))
                 .as("no byte is left")
                 .isFalse();
         turnUntilEmpty();

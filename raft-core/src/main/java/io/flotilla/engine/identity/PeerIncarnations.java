@@ -60,11 +60,7 @@ public final class PeerIncarnations {
     /** The cached result of {@link #stores()}; null after a change. */
     private @Nullable KnownStores stores;
 
-    public PeerIncarnations(String ownHostId, long ownIncarnation) {
-        this(ownHostId, ownIncarnation, 0);
-    }
-
-    PeerIncarnations(String ownHostId, long ownIncarnation, int applicationVersion) {
+    public PeerIncarnations(String ownHostId, long ownIncarnation, int applicationVersion) {
         this.ownFeatures = Handshake.groupFeatures(applicationVersion);
         this.ownHostId = ownHostId;
         this.ownIncarnation = ownIncarnation;

@@ -172,7 +172,7 @@ public final class Lifecycle {
                 && invitation.replicaId() > 0
                 && invitation.leaderId() > 0
                 && invited.add(groupId)
-                && !host.threads().runBlocking(() -> host.events().onInvited(invitation))) {
+                && !host.threads().openings.offer(() -> host.events().onInvited(invitation))) {
             invited.remove(groupId); // the leader repeats its invitation
         }
     }

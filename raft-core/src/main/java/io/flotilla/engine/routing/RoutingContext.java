@@ -3,7 +3,6 @@ package io.flotilla.engine.routing;
 import io.flotilla.engine.identity.DestroyedGroups;
 import io.flotilla.engine.identity.Peers;
 import io.flotilla.engine.worker.GroupEvents;
-import io.flotilla.request.Measurements;
 import io.flotilla.request.MessageLimits;
 import io.flotilla.request.RequestMemory;
 
@@ -18,7 +17,6 @@ public record RoutingContext(
         DestroyedGroups destroyed,
         RequestMemory memory,
         GroupEvents events,
-        Measurements metrics,
         MessageLimits messageLimits,
         int maxTransfers,
         long maxWaitingResponseBytes) {}

@@ -6,7 +6,6 @@ import io.flotilla.config.EngineConfig;
 import io.flotilla.config.SnapshotLimits;
 import io.flotilla.replica.Completions;
 import io.flotilla.request.OutOfMemoryExit;
-import io.flotilla.snapshot.MeteredWork;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.EngineAgent;
@@ -44,21 +43,24 @@ public final class HostThreads {
      */
     private final Map<String, AtomicReference<@Nullable Throwable>> agentFailures = new ConcurrentSkipListMap<>();
 
-    private final AgentRunner runner;
     private final Completions completions;
     /** Whether user code runs on its own threads, not on the step workers. */
     private final boolean hasApplyThreads;
 
+    public final AgentRunner runner;
     public final TaskPool applyPool;
     public final TaskPool readPool;
     public final TaskPool callbackPool;
     public final SnapshotThreads snapshots;
     public final TaskPool files;
-    private final TaskPool cleanups;
-    private final TaskPool hashes;
-    private final TaskPool recoveries;
+    /** Deletes the state of replicas. */
+    public final TaskPool cleanups;
+    /** Computes the hashes of consistency checks. */
+    public final TaskPool hashes;
+    /** Runs the starts that may restore a snapshot. Each task is a {@code MeteredWork}. */
+    public final TaskPool recoveries;
     /** Replicas without a snapshot open here, so they never wait for a restore. */
-    private final TaskPool openings;
+    public final TaskPool openings;
 
     public HostThreads(
             EngineConfig config, SnapshotLimits limits, AgentRunner runner, Completions completions, Clock clock) {
@@ -90,10 +92,6 @@ public final class HostThreads {
     private TaskPool addImpatient(TaskPool pool) {
         impatient.add(pool);
         return add(pool);
-    }
-
-    public AgentRunner runner() {
-        return runner;
     }
 
     public void startPools(AgentRunner.FailureListener onFailure) {
@@ -160,31 +158,6 @@ public final class HostThreads {
                 .map(dead -> "the " + dead.getKey() + " thread died ("
                         + dead.getValue().get() + "); restart this host")
                 .toList();
-    }
-
-    /** Whether invitations wait for a thread. */
-    public boolean hasQueuedOpenings() {
-        return openings.queuedCount() > 0;
-    }
-
-    /** Runs the start of a new replica, which may block; false if the queue is full or the host is closing. */
-    public boolean runBlocking(Runnable work) {
-        return openings.offer(work);
-    }
-
-    /** Queues a start that may restore a snapshot; false if the queue is full or the host is closing. */
-    public boolean runRestore(MeteredWork start) {
-        return recoveries.offer(start);
-    }
-
-    /** Queues the hash of a consistency check; false if the queue is full or the host is closing. */
-    public boolean runHash(Runnable hash) {
-        return hashes.offer(hash);
-    }
-
-    /** Queues the deletion of a replica's state; false if the queue is full or the host is closing. */
-    public boolean runCleanup(Runnable cleanup) {
-        return cleanups.offer(cleanup);
     }
 
     /** Runs a computation on an apply thread, or on the calling thread if the pool is full or stopped. */

@@ -116,9 +116,4 @@ public record InternalLimits(
             return runner instanceof Source source ? source : () -> PRODUCTION;
         }
     }
-
-    /** Returns the limits of a host that runs on {@code runner}, which is null for the default runner. */
-    public static InternalLimits of(@Nullable AgentRunner runner) {
-        return Source.of(runner).internalLimits();
-    }
 }

@@ -246,7 +246,7 @@ public final class SnapshotInstaller {
 
     private void recover(Install install, InitialState next) {
         install.refused =
-                !threads.runRestore(new Recovery(install.replica.handle(), next, events, new SnapshotMeter()));
+                !threads.recoveries.offer(new Recovery(install.replica.handle(), next, events, new SnapshotMeter()));
     }
 
     /** Restores a state machine from the snapshot. */

@@ -3,7 +3,6 @@ package io.flotilla.engine.snapshot;
 import io.flotilla.config.SnapshotLimits;
 import io.flotilla.engine.runtime.TaskPool;
 import io.flotilla.model.ReplicaKey;
-import io.flotilla.snapshot.DiskSpace;
 import io.flotilla.snapshot.HostSnapshots;
 import io.flotilla.snapshot.OutgoingSnapshot;
 import io.flotilla.snapshot.SnapshotSaver;
@@ -58,10 +57,6 @@ public final class SnapshotResources {
 
     public HostSnapshots storage() {
         return storage;
-    }
-
-    public DiskSpace diskSpace() {
-        return storage.space();
     }
 
     public SnapshotSlots outgoing() {

@@ -139,7 +139,7 @@ public final class HostAssembly {
             this.inactiveMembers =
                     new InactiveMembers(network, requests, replicas, catalog, lifecycle, calls, hostCalls);
             GroupCreator creator = createGroupCreator(resolver);
-            this.copies = new Copies(engine.incarnations(), replicas, lifecycle, this::placement);
+            this.copies = new Copies(engine.network().incarnations(), replicas, lifecycle, this::placement);
             this.recovery = createRecovery(events, resolver);
             this.groups = createGroups(creator);
             this.subscriptions = new HostSubscriptions(
@@ -147,15 +147,8 @@ public final class HostAssembly {
             this.reads = new HostReads(requests, calls, store, subscriptions);
             this.condition = new ConditionReporter(engine, replicas);
             this.stateDisks = new StateDiskWatch(engine, lifecycle.directories, replicas);
-            this.status = new HostStatus(
-                    config.hostId(),
-                    engine,
-                    transport,
-                    lifecycle,
-                    replicas,
-                    copies,
-                    recovery::missingReplicas,
-                    this::agentProblems);
+            this.status =
+                    new HostStatus(engine, lifecycle, replicas, copies, recovery::missingReplicas, this::agentProblems);
             connect(events, resolver);
             this.placement = config.placement() ? new HostPlacement(placementContext(creator), store.records()) : null;
             this.clients = startGateway(creator);
@@ -249,7 +242,7 @@ public final class HostAssembly {
         hostCalls.register(BootstrapService.SERVICE, new BootstrapService(engine, catalog, lifecycle, resolver)::serve);
         BootstrapGuard guard = new BootstrapGuard(engine.network(), transport, requests, lifecycle, hostCalls);
         hostCalls.register(BootstrapGuard.SERVICE, guard::serve);
-        return new GroupCreator(engine.network(), requests, lifecycle, calls, hostCalls, guard);
+        return new GroupCreator(engine.network(), lifecycle, calls, hostCalls, guard);
     }
 
     private ReplicaRecovery createRecovery(HostEvents events, @Nullable ReplicaResolver resolver) {
@@ -311,7 +304,8 @@ public final class HostAssembly {
     private Predicate<String> neededMembers() {
         boolean rebuilds = !recovery.rebuilds.begunGroups().isEmpty();
         Set<String> members = new CurrentMembers(catalog, replicas).hosts();
-        return host -> members.contains(host) || (rebuilds && engine.addresses().contains(host));
+        return host -> members.contains(host)
+                || (rebuilds && engine.network().addresses().contains(host));
     }
 
     private PlacementContext placementContext(GroupCreator creator) {
@@ -322,7 +316,6 @@ public final class HostAssembly {
                 engine.workers(),
                 engine.destroyedGroups(),
                 engine.snapshots(),
-                transport,
                 replicas,
                 lifecycle,
                 requests,
@@ -369,13 +362,13 @@ public final class HostAssembly {
                 config.deployment(),
                 config.hostId(),
                 transport.localAddress(),
-                engine.identity().storeIncarnation(),
+                engine.network().identity().storeIncarnation(),
                 infos,
                 new TreeMap<>(transport.connections()),
                 store.info(),
                 engine.counters(),
                 clients.addGauges(engine.gauges()),
-                engine.links().info(),
+                engine.network().links().info(),
                 engine.logBudget().info(),
                 stateDisks.info(),
                 copies.underReplicated().size());
@@ -416,7 +409,7 @@ public final class HostAssembly {
             shutDown();
         } else if (!first.equals(Thread.currentThread())) {
             // Only other threads wait: a callback on the closing thread would wait for itself.
-            Uninterruptible.await(engine.clock(), Limits.MAX_TIMEOUT.toMillis(), this::awaitClosed);
+            Uninterruptible.await(engine.network().clock(), Limits.MAX_TIMEOUT.toMillis(), this::awaitClosed);
         }
     }
 

@@ -4,6 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.config.LeaderBalancing;
 import io.flotilla.engine.Engine;
+import io.flotilla.engine.identity.PeerLoads;
 import io.flotilla.host.calls.GroupCalls;
 import io.flotilla.host.calls.RequestIntake;
 import io.flotilla.host.replicas.LocalReplicas;
@@ -44,6 +45,7 @@ public final class LeaderBalancer implements EngineAgent {
 
     private final LeaderBalancing settings;
     private final Engine engine;
+    private final PeerLoads loads;
     private final LocalReplicas replicas;
     private final RequestIntake requests;
     private final String self;
@@ -77,9 +79,10 @@ public final class LeaderBalancer implements EngineAgent {
         this.settings = PreferredHosts.guard(Objects.requireNonNullElse(configured, LeaderBalancing.DEFAULT));
         this.eviction = new LeaderEviction(settings, engine.network(), requests);
         this.engine = engine;
+        this.loads = engine.network().incarnations().loads();
         this.replicas = replicas;
         this.requests = requests;
-        this.self = engine.identity().hostId();
+        this.self = engine.network().hostId();
         this.announceAtNs = requests.nowNs();
         this.roundAtNs = announceAtNs + settings.interval().toNanos();
     }
@@ -128,16 +131,12 @@ public final class LeaderBalancer implements EngineAgent {
             announce(led.size());
         }
         if (eviction.isDue(nowNs)) {
-            eviction.run(
-                    List.copyOf(all),
-                    group -> true,
-                    engine.incarnations().loads().leaderCounts(nowNs)::containsKey,
-                    nowNs);
+            eviction.run(List.copyOf(all), group -> true, loads.leaderCounts(nowNs)::containsKey, nowNs);
         }
         removeFinished(nowNs);
         if (nowNs - roundAtNs >= 0 && transfers.isEmpty()) {
             roundAtNs = nowNs + settings.interval().toNanos();
-            Map<String, Integer> counts = engine.incarnations().loads().leaderCounts(nowNs);
+            Map<String, Integer> counts = loads.leaderCounts(nowNs);
             counts.keySet().removeIf(host -> failedTargets.isPaused(host, nowNs) || hasJustReturned(host));
             balance(led, counts);
         }
@@ -145,7 +144,7 @@ public final class LeaderBalancer implements EngineAgent {
 
     /** A peer forgets all announcements when it reconnects. It must not learn the count before the slowness. */
     private void announce(int leaders) {
-        HostMessage.Condition condition = engine.incarnations().loads().lastCondition(self);
+        HostMessage.Condition condition = loads.lastCondition(self);
         if (condition != null && condition.slow()) {
             engine.workers().broadcast(condition);
         }
@@ -157,7 +156,7 @@ public final class LeaderBalancer implements EngineAgent {
      * bad.
      */
     private boolean hasJustReturned(String host) {
-        return engine.links().silences(host).pendingNs() > 3 * ANNOUNCE_NS;
+        return engine.network().links().silences(host).pendingNs() > 3 * ANNOUNCE_NS;
     }
 
     private void removeFinished(long nowNs) {
@@ -198,7 +197,7 @@ public final class LeaderBalancer implements EngineAgent {
                                 || (counts.containsKey(host)
                                         && eviction.reachesAsMany(host, membership, requests.nowNs())))
                         .toList(),
-                host -> engine.incarnations().loads().isSlow(host, requests.nowNs()));
+                host -> loads.isSlow(host, requests.nowNs()));
         return candidates.stream()
                 .filter(host -> !host.equals(self))
                 .min(Comparator.comparingInt(host -> counts.getOrDefault(host, 0)))

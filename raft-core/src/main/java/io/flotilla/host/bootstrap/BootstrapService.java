@@ -85,10 +85,10 @@ public final class BootstrapService {
         if (status != Status.NONE || members == null) {
             return CompletableFuture.completedFuture(status);
         }
-        long replicaId = GroupCalls.voterOn(members, engine.identity().hostId());
+        long replicaId = GroupCalls.voterOn(members, engine.network().hostId());
         long store = Objects.requireNonNull(members.members().get(replicaId), "not a member")
                 .storeIncarnation();
-        if (store != 0 && !engine.incarnations().isOwn(store)) {
+        if (store != 0 && !engine.network().incarnations().isOwn(store)) {
             return CompletableFuture.completedFuture(Status.LOST);
         }
         return queueStart(GroupConfig.founding(groupId, replicaId, members.voters()), members)
@@ -116,7 +116,7 @@ public final class BootstrapService {
         if (earlier != null) {
             return earlier;
         }
-        boolean queued = engine.threads().runBlocking(() -> {
+        boolean queued = engine.threads().openings.offer(() -> {
             try {
                 start(defaults, members);
                 started.complete(null);

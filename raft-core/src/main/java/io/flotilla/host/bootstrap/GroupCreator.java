@@ -9,7 +9,6 @@ import io.flotilla.host.bootstrap.BootstrapService.Status;
 import io.flotilla.host.calls.Deadline;
 import io.flotilla.host.calls.GroupCalls;
 import io.flotilla.host.calls.HostCallRouter;
-import io.flotilla.host.calls.RequestIntake;
 import io.flotilla.host.replicas.ReplicaLifecycle;
 import io.flotilla.host.replicas.ReplicaStarter;
 import io.flotilla.model.GroupFeatures;
@@ -30,7 +29,6 @@ import org.jspecify.annotations.Nullable;
 /** Starts the initial members of a group through the {@link BootstrapService} of their hosts. Thread safe. */
 public record GroupCreator(
         HostNetwork network,
-        RequestIntake requests,
         ReplicaLifecycle lifecycle,
         GroupCalls calls,
         HostCallRouter hostCalls,

@@ -167,7 +167,7 @@ public final class RequestIntake implements RequestPort {
 
     @Override
     public int maxPacedCalls() {
-        return engine.links().callsAtOnce(engine.limits().pacedRounds());
+        return engine.network().links().callsAtOnce(engine.limits().pacedRounds());
     }
 
     private void enqueue(Request request) {
@@ -189,7 +189,7 @@ public final class RequestIntake implements RequestPort {
     }
 
     public Timings timings() {
-        return engine.links().timings();
+        return engine.network().links().timings();
     }
 
     /** The timeout of a request to a host that may never answer. */
@@ -247,7 +247,7 @@ public final class RequestIntake implements RequestPort {
 
     @Override
     public long nowNs() {
-        return engine.clock().nanoTime();
+        return engine.network().clock().nanoTime();
     }
 
     @Override
@@ -308,7 +308,7 @@ public final class RequestIntake implements RequestPort {
         if (status.isReady()
                 && !status.membership().hasHost(otherHost)
                 && (status.leader().hostId().equals(hostId)
-                        || !engine.addresses().addresses().containsKey(otherHost))) {
+                        || !engine.network().addresses().addresses().containsKey(otherHost))) {
             throw MembershipTargets.notAMember(handle.config().groupId(), otherHost, status.membership());
         }
     }
@@ -317,13 +317,13 @@ public final class RequestIntake implements RequestPort {
     public String timeoutRemedy(long groupId) {
         List<String> silent = replicas.member(groupId) != null
                 ? List.of()
-                : engine.links().hosts().stream()
-                        .filter(engine.links()::hasNotAnswered)
+                : engine.network().links().hosts().stream()
+                        .filter(engine.network().links()::hasNotAnswered)
                         .toList();
         return silent.isEmpty()
                 ? "check that it has a leader and a quorum"
                 : "hosts " + silent + " have accepted a connection, but sent nothing; "
-                        + engine.addresses().describeDialBack();
+                        + engine.network().addresses().describeDialBack();
     }
 
     /** Returns the local replica of a group, or throws if there is none or it was removed. */

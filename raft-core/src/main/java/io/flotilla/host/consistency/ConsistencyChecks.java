@@ -223,7 +223,7 @@ public final class ConsistencyChecks {
             Runnable task = machine.prepareHash(() -> prepare(index));
             if (task == null) {
                 answer.completeExceptionally(cancelledError()); // no effect if the lookup has already answered
-            } else if (!threads.runHash(task)) {
+            } else if (!threads.hashes.offer(task)) {
                 refused = true;
                 task.run();
             }

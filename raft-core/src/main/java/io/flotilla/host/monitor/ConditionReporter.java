@@ -53,9 +53,9 @@ public final class ConditionReporter implements EngineAgent {
         this.engine = engine;
         this.replicas = replicas;
         this.linkReporter = new LinkReporter(engine.network(), engine.workers(), replicas);
-        this.loads = engine.incarnations().loads();
-        this.self = engine.identity().hostId();
-        this.dueNs = engine.clock().nanoTime() + PERIOD_NS;
+        this.loads = engine.network().incarnations().loads();
+        this.self = engine.network().hostId();
+        this.dueNs = engine.network().clock().nanoTime() + PERIOD_NS;
     }
 
     @Override
@@ -75,7 +75,7 @@ public final class ConditionReporter implements EngineAgent {
 
     @Override
     public int doWork() {
-        long nowNs = engine.clock().nanoTime();
+        long nowNs = engine.network().clock().nanoTime();
         if (nowNs - dueNs < 0) {
             return 0;
         }
@@ -99,19 +99,19 @@ public final class ConditionReporter implements EngineAgent {
             announce(medianEstimate(groups, nowNs), nowNs);
         }
         linkReporter.report(peers, nowNs);
-        engine.links().probe(peers);
+        engine.network().links().probe(peers);
         announceReplicas();
         return 0;
     }
 
     /** A peer that shares no group with this host would otherwise take it for a client, and refer no lookup to it. */
     private void announceReplicas() {
-        AddressBook addresses = engine.addresses();
+        AddressBook addresses = engine.network().addresses();
         if (replicas.sample(1).isEmpty() || addresses.ownAddress().isEmpty()) {
             return;
         }
         HostMessage referral = new HostMessage.Referral(self, addresses.ownAddress());
-        new TreeMap<>(engine.links().transport().connections()).forEach((peer, connection) -> {
+        new TreeMap<>(engine.network().connections()).forEach((peer, connection) -> {
             if (connection.connected() && !addresses.isMember(peer)) {
                 engine.workers().send(peer, referral);
             }
@@ -177,15 +177,15 @@ public final class ConditionReporter implements EngineAgent {
      * queues far below an election timeout, so a longer round trip counts at once. Zero if it is unknown.
      */
     private long roundTripNs(String host) {
-        PeerLink link = engine.links().link(host);
+        PeerLink link = engine.network().links().link(host);
         long shortestNs = link.roundTripNs();
         long lastNs = link.lastRoundTripNs();
-        return shortestNs > 0 && lastNs > engine.links().timings().electionTimeoutNs() ? lastNs : shortestNs;
+        return shortestNs > 0 && lastNs > engine.network().links().timings().electionTimeoutNs() ? lastNs : shortestNs;
     }
 
     /** The hosts of the other voters that are not silent. */
     private List<String> otherVoters(Membership members, long nowNs) {
-        PeerLinks links = engine.links();
+        PeerLinks links = engine.network().links();
         return members.voters().values().stream()
                 .filter(host -> !host.equals(self)
                         && !links.isSilent(host, links.timings().attemptTimeoutNs(), nowNs))

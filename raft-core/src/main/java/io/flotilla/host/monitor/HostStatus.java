@@ -2,6 +2,7 @@ package io.flotilla.host.monitor;
 
 import io.flotilla.HostHealth;
 import io.flotilla.engine.Engine;
+import io.flotilla.engine.HostNetwork;
 import io.flotilla.engine.flow.Timings;
 import io.flotilla.host.replicas.Copies;
 import io.flotilla.host.replicas.LocalReplicas;
@@ -13,7 +14,6 @@ import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ReplicaStatus;
 import io.flotilla.replica.ServingState;
 import io.flotilla.report.ProblemLines;
-import io.flotilla.spi.Transport;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -27,40 +27,18 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Computes a host's health and status messages. Thread safe. */
-public final class HostStatus {
+public record HostStatus(
+        Engine engine,
+        ReplicaLifecycle lifecycle,
+        LocalReplicas replicas,
+        Copies copies,
+        Supplier<List<String>> awaitedReplicas,
+        Supplier<List<String>> agentProblems) {
     /** How a leader's status begins the problem of one member. */
     private static final Pattern MEMBER = Pattern.compile("(?:^|; )replica ([0-9]{1,18}) ");
 
     /** A log store commit that takes longer than this is reported as a problem. */
     public static final long SLOW_COMMIT_MS = 2_000;
-
-    private final String hostId;
-    private final Engine engine;
-    private final Transport transport;
-    private final ReplicaLifecycle lifecycle;
-    private final LocalReplicas replicas;
-    private final Copies copies;
-    private final Supplier<List<String>> awaitedReplicas;
-    private final Supplier<List<String>> agentProblems;
-
-    public HostStatus(
-            String hostId,
-            Engine engine,
-            Transport transport,
-            ReplicaLifecycle lifecycle,
-            LocalReplicas replicas,
-            Copies copies,
-            Supplier<List<String>> awaitedReplicas,
-            Supplier<List<String>> agentProblems) {
-        this.copies = copies;
-        this.awaitedReplicas = awaitedReplicas;
-        this.agentProblems = agentProblems;
-        this.hostId = hostId;
-        this.engine = engine;
-        this.transport = transport;
-        this.lifecycle = lifecycle;
-        this.replicas = replicas;
-    }
 
     public HostHealth health() {
         boolean live = !lifecycle.isClosed() && engine.health().failure() == null;
@@ -139,13 +117,14 @@ public final class HostStatus {
      * unready.
      */
     private boolean peersKeepUp(ReplicaHandle handle) {
-        long nowNs = engine.clock().nanoTime();
-        long timeoutNs = engine.links().timings().attemptTimeoutNs();
+        HostNetwork network = engine.network();
+        long nowNs = network.clock().nanoTime();
+        long timeoutNs = network.links().timings().attemptTimeoutNs();
         Collection<String> voters = handle.membership().voters().values();
         return 2
                         * voters.stream()
-                                .filter(host -> !engine.links().isSilent(host, timeoutNs, nowNs)
-                                        && !engine.incarnations().loads().isLagging(host, nowNs))
+                                .filter(host -> !network.links().isSilent(host, timeoutNs, nowNs)
+                                        && !network.incarnations().loads().isLagging(host, nowNs))
                                 .count()
                 >= voters.size();
     }
@@ -164,7 +143,7 @@ public final class HostStatus {
         Set<Long> unready = new TreeSet<>(unreadyGroups);
         List<String> lines = new ArrayList<>();
         if (lifecycle.isClosed()) {
-            lines.add("host " + hostId + " is closed");
+            lines.add("host " + engine.network().hostId() + " is closed");
         }
         String failure = engine.health().failure();
         if (failure != null) {
@@ -189,17 +168,17 @@ public final class HostStatus {
         });
         lines.addAll(missingReplicas);
         lines.addAll(agentProblems.get());
-        lines.addAll(engine.refusedHosts().messages());
-        lines.addAll(engine.links().describeProblems());
+        lines.addAll(engine.network().incarnations().refused().messages());
+        lines.addAll(engine.network().links().describeProblems());
         lines.addAll(engine.logBudget().describeProblems());
         lines.addAll(engine.describeStuckCalls());
         lines.addAll(engine.threads().describeDeadAgents());
-        new TreeMap<>(transport.connections()).forEach((host, connection) -> {
+        new TreeMap<>(engine.network().connections()).forEach((host, connection) -> {
             if (!connection.connected()) {
                 lines.add("host " + host + " is not connected: " + connection.lastProblem());
-            } else if (engine.links().hasNotAnswered(host)) {
+            } else if (engine.network().links().hasNotAnswered(host)) {
                 lines.add("host " + host + " has accepted a connection, but sends nothing; "
-                        + engine.addresses().describeDialBack());
+                        + engine.network().addresses().describeDialBack());
             }
         });
         replicas.all().forEach(handle -> {

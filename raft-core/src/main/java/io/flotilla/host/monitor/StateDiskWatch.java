@@ -66,7 +66,7 @@ public final class StateDiskWatch implements EngineAgent {
         this.directories = directories;
         this.replicas = replicas;
         this.unowned = new UnownedDirectories(directories);
-        this.dueNs = engine.clock().nanoTime();
+        this.dueNs = engine.network().clock().nanoTime();
         this.scanDueNs = dueNs;
         this.reserveOpenUntilNs = dueNs;
     }
@@ -90,7 +90,7 @@ public final class StateDiskWatch implements EngineAgent {
 
     @Override
     public int doWork() {
-        long nowNs = engine.clock().nanoTime();
+        long nowNs = engine.network().clock().nanoTime();
         if (nowNs - dueNs >= 0) {
             measure();
             report(nowNs);
@@ -100,7 +100,7 @@ public final class StateDiskWatch implements EngineAgent {
                 directories.retryDeletions();
                 scanDueNs = nowNs + SCAN_PERIOD_NS;
             }
-            dueNs = engine.clock().nanoTime() + (reported == null ? PERIOD_NS : NEAR_PERIOD_NS);
+            dueNs = engine.network().clock().nanoTime() + (reported == null ? PERIOD_NS : NEAR_PERIOD_NS);
         }
         return 0;
     }
@@ -144,7 +144,7 @@ public final class StateDiskWatch implements EngineAgent {
         }
         StateDisk report = new StateDisk(usage.freeBytes() - unflushedBytes(), usage.reserveBytes(), isReserveOpen());
         if (!report.equals(reported) || usage.isLow() || nowNs - reportedNs >= PERIOD_NS) {
-            engine.snapshots().space().reports().put(engine.identity().hostId(), report, nowNs);
+            engine.snapshots().space().reports().put(engine.network().hostId(), report, nowNs);
             engine.workers().broadcast(report);
             reportedNs = nowNs;
         }
@@ -162,11 +162,11 @@ public final class StateDiskWatch implements EngineAgent {
 
     /** See {@link io.flotilla.NodeHost#openReserve}. */
     public void openReserve(long durationNs) {
-        reserveOpenUntilNs = engine.clock().nanoTime() + durationNs;
+        reserveOpenUntilNs = engine.network().clock().nanoTime() + durationNs;
     }
 
     private boolean isReserveOpen() {
-        return reserveOpenUntilNs - engine.clock().nanoTime() > 0;
+        return reserveOpenUntilNs - engine.network().clock().nanoTime() > 0;
     }
 
     private Optional<DiskUsage> fullest() {

@@ -147,7 +147,7 @@ final class Creations {
             throw Deadline.notYet("the leader of the metadata group has not polled the hosts yet");
         }
         PeerIncarnations peers = host.network().incarnations();
-        Map<String, Transport.ConnectionInfo> connections = host.transport().connections();
+        Map<String, Transport.ConnectionInfo> connections = host.network().connections();
         Membership members = latest.choose(groupId, (hostId, store) -> {
             Transport.ConnectionInfo connection = connections.get(hostId);
             return store.equals(peers.stores().of(hostId))

@@ -205,7 +205,7 @@ public final class HostPlacement implements Placement {
         Survey survey =
                 new Survey(host.hostCalls(), host.network(), host.threads()::runOnPool, known, version, timeout);
         if (version != 0) {
-            survey.includeHosts(new TreeMap<>(host.transport().connections())
+            survey.includeHosts(new TreeMap<>(host.network().connections())
                     .entrySet().stream()
                             .filter(peer -> peer.getValue().connected() && !hosts.contains(peer.getKey()))
                             .map(Map.Entry::getKey)

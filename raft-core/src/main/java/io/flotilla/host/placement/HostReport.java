@@ -149,7 +149,7 @@ final class HostReport {
                 leaderProblems.put(handle.config().groupId(), snapshotFailure);
             }
         }
-        boolean backlog = host.threads().hasQueuedOpenings()
+        boolean backlog = host.threads().openings.queuedCount() > 0
                 && !host.lifecycle().failures().handlesInvitations();
         out.writeBoolean(problems.size() <= MAX_PROBLEMS && !backlog);
         write(out, problems);

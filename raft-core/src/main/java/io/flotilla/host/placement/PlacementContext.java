@@ -17,7 +17,6 @@ import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.host.replicas.ReplicaLifecycle;
 import io.flotilla.snapshot.HostSnapshots;
-import io.flotilla.spi.Transport;
 
 /**
  * The parts of a host that placement uses.
@@ -31,7 +30,6 @@ public record PlacementContext(
         StepWorkers workers,
         DestroyedGroups destroyedGroups,
         HostSnapshots snapshots,
-        Transport transport,
         LocalReplicas replicas,
         ReplicaLifecycle lifecycle,
         RequestIntake requests,

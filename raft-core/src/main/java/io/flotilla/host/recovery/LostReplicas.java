@@ -129,7 +129,7 @@ final class LostReplicas {
             return List.of();
         }
         String refusal = RefusedHosts.describeNewStore(host.hostId(), incarnations.ownStore());
-        return new TreeMap<>(host.network().links().transport().connections())
+        return new TreeMap<>(host.network().connections())
                 .entrySet().stream()
                         .filter(peer -> peer.getValue().lastProblem().contains(refusal))
                         .map(Map.Entry::getKey)
@@ -168,8 +168,7 @@ final class LostReplicas {
 
     private SortedMap<String, ConnectionInfo> peers() {
         Set<String> knowEarlierStore = incarnations.hostsPinningFormerStore();
-        SortedMap<String, ConnectionInfo> peers =
-                new TreeMap<>(host.network().links().transport().connections());
+        SortedMap<String, ConnectionInfo> peers = new TreeMap<>(host.network().connections());
         peers.keySet()
                 .removeIf(peer -> !knowEarlierStore.contains(peer)
                         && !host.network().addresses().contains(peer));

@@ -175,7 +175,7 @@ final class Rebuild {
     private CompletableFuture<?> findFactory() {
         ReplicaResolver resolver = host.resolver();
         CompletableFuture<@Nullable StateMachineFactory> answer = new CompletableFuture<>();
-        boolean queued = host.threads().runBlocking(() -> {
+        boolean queued = host.threads().openings.offer(() -> {
             try {
                 answer.complete(resolver == null ? null : resolver.factory(old.groupId()));
             } catch (Throwable e) { // user code may throw anything
@@ -247,7 +247,7 @@ final class Rebuild {
             return guard.check(old, groupUid, membership, hasFailed)
                     .thenCompose(safe -> storeIntent(self.target(), current));
         }
-        guard.states.setLeaving(old, true);
+        guard.states().setLeaving(old, true);
         return CompletableFuture.completedFuture(membership)
                 .thenCompose(checked -> guard.check(old, groupUid, checked, hasFailed))
                 .thenCompose(safe -> {
@@ -256,7 +256,7 @@ final class Rebuild {
                     return withdrawn ? storeWithdrawn(false) : CompletableFuture.completedFuture(null);
                 })
                 .thenCompose(stored -> change(current, null))
-                .whenComplete((result, cause) -> guard.states.setLeaving(old, false));
+                .whenComplete((result, cause) -> guard.states().setLeaving(old, false));
     }
 
     /** A removal waits until a majority of the others is current. By then, they may no longer be enough. */

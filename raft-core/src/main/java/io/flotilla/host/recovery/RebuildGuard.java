@@ -26,20 +26,10 @@ import org.jspecify.annotations.Nullable;
  * sound copy. A working learner is a copy. The caller makes the removal conditional on the membership that was checked,
  * so concurrent rebuilds cannot count on each other.
  */
-final class RebuildGuard {
+record RebuildGuard(RecoveryContext host, MemberStates states, CopyVerifier verifier) {
 
     static final String FAILED_REMEDY =
             "; try again when the other members are reachable, or fix the cause and call Groups.resume";
-
-    private final RecoveryContext host;
-    final MemberStates states;
-    private final CopyVerifier verifier;
-
-    RebuildGuard(RecoveryContext host, MemberStates states, CopyVerifier verifier) {
-        this.verifier = verifier;
-        this.host = host;
-        this.states = states;
-    }
 
     /**
      * Completes if the replica may be removed from {@code membership}, which is not joint. Fails with

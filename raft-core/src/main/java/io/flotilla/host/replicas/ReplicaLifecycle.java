@@ -58,7 +58,7 @@ public final class ReplicaLifecycle {
         this.replicas = replicas;
         this.restarts = new ReplicaRestarts(this, engine.threads(), engine.groupLog(), catalog);
         this.checks = new StartChecks(engine.destroyedGroups(), catalog);
-        this.failures = new StartFailures(engine.clock());
+        this.failures = new StartFailures(engine.network().clock());
         this.cleanup = new StateCleanup(resolver, directories, engine);
         this.slots = new ReplicaSlots(config, engine, catalog, replicas, checks, cleanup, failures);
     }

@@ -19,20 +19,9 @@ import org.slf4j.LoggerFactory;
  * Starts recorded replicas again: after a stop, after a quarantine, or once they can open their state machine. Thread
  * safe.
  */
-public final class ReplicaRestarts {
+public record ReplicaRestarts(
+        ReplicaLifecycle lifecycle, HostThreads threads, GroupLog groupLog, ReplicaCatalog catalog) {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaRestarts.class);
-
-    private final ReplicaLifecycle lifecycle;
-    private final HostThreads threads;
-    private final GroupLog groupLog;
-    private final ReplicaCatalog catalog;
-
-    ReplicaRestarts(ReplicaLifecycle lifecycle, HostThreads threads, GroupLog groupLog, ReplicaCatalog catalog) {
-        this.threads = threads;
-        this.groupLog = groupLog;
-        this.lifecycle = lifecycle;
-        this.catalog = catalog;
-    }
 
     /**
      * Returns true for the first {@code startReplica} after a {@link ReplicaLifecycle#resume}, if the replica already

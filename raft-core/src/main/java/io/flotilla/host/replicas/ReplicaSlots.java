@@ -428,7 +428,7 @@ public final class ReplicaSlots {
     public void onRemoved(ReplicaKey key) {
         synchronized (lock) {
             catalog.onRemoved(key);
-            engine.incarnations().initialStores().forget(key.groupId());
+            engine.network().incarnations().initialStores().forget(key.groupId());
             ReplicaSlot slot = slots.get(key.groupId());
             ReplicaHandle handle = replicas.get(key.groupId());
             if (!closed && slot != null && handle != null && handle.key().equals(key)) {
@@ -590,7 +590,7 @@ public final class ReplicaSlots {
                         .thenCompose(nothing -> cleanup.start(entry.key()))
                         .thenRun(() -> {
                             synchronized (lock) {
-                                engine.incarnations().initialStores().forget(groupId);
+                                engine.network().incarnations().initialStores().forget(groupId);
                                 setSlot(groupId, null);
                             }
                         }),

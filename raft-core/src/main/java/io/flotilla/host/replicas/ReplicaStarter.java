@@ -91,8 +91,7 @@ public final class ReplicaStarter {
                 directories,
                 config.directory().resolve("recovering"),
                 InternalLimits.Source.of(config.agentRunner()),
-                new MemoryBudget(
-                        MemoryShares.sessionResults(config.engine(), InternalLimits.of(config.agentRunner()))));
+                new MemoryBudget(MemoryShares.sessionResults(config.engine(), engine.limits())));
         if (catalog.anyJoined()) {
             engine.onJoined();
         }
@@ -148,7 +147,7 @@ public final class ReplicaStarter {
             prepared = restart(entry, group, entry.isWitness() ? WitnessMachine.FACTORY : factory, meter, stop);
         }
         GroupRecord record = prepared.entry.group;
-        CurrentMembers.ofStopped(prepared.entry).forEach(engine.addresses()::onMembership);
+        CurrentMembers.ofStopped(prepared.entry).forEach(engine.network().addresses()::onMembership);
         if (needsAcceptance(record)) {
             engine.onBootstrapped(group.groupId(), otherHosts(record.initialMembership()));
         }
@@ -588,9 +587,10 @@ public final class ReplicaStarter {
             records.add(new RecordWrite(RecordKeys.groupKey(groupId), RecordCodec.encode(entry.group)));
             RecordWrite bound = !needsAcceptance(entry.group)
                     ? null
-                    : engine.incarnations()
+                    : engine.network()
+                            .incarnations()
                             .initialStores()
-                            .bind(entry.group, engine.incarnations().stores());
+                            .bind(entry.group, engine.network().incarnations().stores());
             if (bound != null) {
                 records.add(bound);
             }
@@ -620,7 +620,7 @@ public final class ReplicaStarter {
     private List<String> awaitedHosts(ReplicaCatalog.Entry entry, InitialState state) {
         // After a membership change the initial members may be gone, so the replica no longer waits for them.
         boolean waits = needsAcceptance(entry.group)
-                && engine.incarnations().initialStores().storeOf(entry.group.groupId(), config.hostId()) == 0
+                && engine.network().incarnations().initialStores().storeOf(entry.group.groupId(), config.hostId()) == 0
                 && state.memberships().get(state.memberships().size() - 1).index() <= 1;
         return waits ? otherHosts(entry.group.initialMembership()) : List.of();
     }

@@ -36,7 +36,7 @@ public final class StartQueue {
      * Begins to run the starts. Returns false, and fails those that wait, if the pool is full or the host is closing.
      */
     public boolean submit() {
-        if (waiting.isEmpty() || threads.runRestore(new Task())) {
+        if (waiting.isEmpty() || threads.recoveries.offer(new Task())) {
             return true;
         }
         failWaiting(new FlotillaException.Busy("too many restores are queued, or the host is closing; try again"));

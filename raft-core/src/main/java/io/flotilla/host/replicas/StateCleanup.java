@@ -94,7 +94,7 @@ public final class StateCleanup {
     }
 
     private void trySubmit(Pending pending) {
-        boolean queued = engine.threads().runCleanup(() -> {
+        boolean queued = engine.threads().cleanups.offer(() -> {
             run(pending.key);
             onEnded();
             pending.done.complete(null);
@@ -135,7 +135,7 @@ public final class StateCleanup {
     private synchronized int onFailed(ReplicaKey key, String reason) {
         Failure last = failures.get(key.groupId());
         int earlier = last == null ? 0 : last.count;
-        long retryAtNs = engine.clock().nanoTime() + (RETRY_NS << Math.min(earlier, MAX_DOUBLINGS));
+        long retryAtNs = engine.network().clock().nanoTime() + (RETRY_NS << Math.min(earlier, MAX_DOUBLINGS));
         failures.put(key.groupId(), new Failure(key, reason, earlier + 1, OptionalLong.of(retryAtNs)));
         return earlier + 1;
     }
@@ -155,7 +155,8 @@ public final class StateCleanup {
     /** Queues the retries that are due. */
     public synchronized void retryFailed() {
         for (Failure failure : List.copyOf(failures.values())) {
-            if (failure.retryAtNs.isPresent() && engine.clock().nanoTime() - failure.retryAtNs.getAsLong() >= 0) {
+            if (failure.retryAtNs.isPresent()
+                    && engine.network().clock().nanoTime() - failure.retryAtNs.getAsLong() >= 0) {
                 failures.put(
                         failure.key.groupId(),
                         new Failure(failure.key, failure.reason, failure.count, OptionalLong.empty()));

@@ -74,7 +74,7 @@ public final class StateDirectories {
     StateDirectories(Path hostDirectory, Engine engine, ReplicaCatalog catalog) {
         this.hostDirectory = hostDirectory;
         this.engine = engine;
-        this.owner = new DirectoryOwner(engine.identity());
+        this.owner = new DirectoryOwner(engine.network().identity());
         this.catalog = catalog;
         catalog.store().records().forEach((name, bytes) -> {
             if (RecordKeys.isDirectoryKey(name)) {
@@ -86,7 +86,7 @@ public final class StateDirectories {
                 locations.put(key, location);
                 addRootOf(location.record);
                 if (location.obsolete && !location.record.shared()) {
-                    var unused = engine.threads().runCleanup(() -> tryDelete(key, location));
+                    var unused = engine.threads().cleanups.offer(() -> tryDelete(key, location));
                 }
             }
         });
@@ -140,7 +140,7 @@ public final class StateDirectories {
      * run on one thread, because their number has no limit. Does not block.
      */
     public void retryDeletions() {
-        if (deletionsWait.getAndSet(false) && !engine.threads().runCleanup(this::deleteFromStores)) {
+        if (deletionsWait.getAndSet(false) && !engine.threads().cleanups.offer(this::deleteFromStores)) {
             deletionsWait.set(true);
         }
     }

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 /** A store counts when its pin is on disk, and only the incarnation of it that was met. */
 class PeerIncarnationsTest {
-    private final PeerIncarnations pins = new PeerIncarnations("h1", 7);
+    private final PeerIncarnations pins = new PeerIncarnations("h1", 7, 0);
 
     @Test
     void pinCountsOnlyOnceDurable() {
