@@ -78,7 +78,7 @@ public final class RetainedLog {
 
     private final Owner owner;
     private final RaftNode raft;
-    private final PeerStatus peers;
+    private final KnownPeers peers;
     private final SnapshotServices services;
     private final AppliedLog applied;
     private final long compactedAtStart;
@@ -101,7 +101,7 @@ public final class RetainedLog {
     /** The size of the session table at the last sync that stored it. */
     private int sessionTableBytes;
 
-    RetainedLog(Owner owner, RaftNode raft, PeerStatus peers, SnapshotServices services) {
+    RetainedLog(Owner owner, RaftNode raft, KnownPeers peers, SnapshotServices services) {
         this.owner = owner;
         this.raft = raft;
         this.peers = peers;
