@@ -141,15 +141,13 @@ public final class Hibernation implements ReplicaHooks {
 
     /** Wakes the replica for a message. Returns false if the message needs no more handling. */
     public boolean onMessage(Replica replica, Message message) {
+        if (RestartedReplicas.isVainQuestion(replica, message)) {
+            return false;
+        }
         if (!replica.sleep().isAwake()) {
             if (message instanceof Message.HeartbeatResponse
                     && message.term() <= replica.raft().term()) {
                 return false;
-            }
-            if (replica.sleep().phase() == Phase.PARKED
-                    && message instanceof Message.PreVote asked
-                    && asked.isQuestion()) {
-                return false; // waking would restart its timer, and cancel its queued election
             }
             if (message instanceof Message.MatchedByAll && isFromLeader(replica, message)) {
                 replica.onMessage(message, timers.protocolNowNs());

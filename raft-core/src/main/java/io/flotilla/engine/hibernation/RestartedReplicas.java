@@ -3,8 +3,10 @@ package io.flotilla.engine.hibernation;
 import io.flotilla.engine.flow.PeerLinks;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.model.LocalInput;
+import io.flotilla.model.Message;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.replica.Replica;
+import io.flotilla.replica.SleepState.Phase;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -50,8 +52,23 @@ final class RestartedReplicas {
         this.links = links;
     }
 
+    /**
+     * Whether the message is a question that the replica must drop, because it knows no other leader than the sender.
+     * Handling it would only move the replica's next election. A replica with an empty log takes it for a pre-vote.
+     */
+    static boolean isVainQuestion(Replica replica, Message message) {
+        if (!(message instanceof Message.PreVote preVote) || !preVote.isQuestion()) {
+            return false;
+        }
+        long leader =
+                replica.sleep().phase() == Phase.PARKED ? 0 : replica.raft().leaderId();
+        return (leader == 0 || leader == message.from()) && replica.raft().lastIndex() > 0;
+    }
+
     void add(Replica replica) {
-        if (!groups.areManyAwake() && groups.suspendedCount() == 0) {
+        // The question would start the lease's clock, and so shorten the wait for a late peer.
+        boolean hasLease = replica.raft().membership().features().leaseMs() > 0;
+        if (!hasLease && !groups.areManyAwake() && groups.suspendedCount() == 0) {
             waiting.put(replica, new Wait(scheduler.timers().protocolNowNs(), replica.electionTimeoutNs()));
         }
     }

@@ -7,6 +7,7 @@ import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.testkit.InMemoryDisk;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -20,6 +21,10 @@ class RestartedReplicasTest {
     private static final long PROMPT_MS = 500;
 
     private final Fleet fleet = Fleet.manyGroups(GROUPS, InternalLimits.PRODUCTION);
+
+    private void letFirstHostLead() {
+        fleet.ids().forEach(group -> fleet.await(fleet.host(1).transferLeadership(group, 1, Fleet.TIMEOUT)));
+    }
 
     private void assertReadyPromptly() {
         assertThat(fleet.stage.runUntil(
@@ -52,7 +57,7 @@ class RestartedReplicasTest {
     @ParameterizedTest
     @ValueSource(longs = {40, 125})
     void twoFollowersDeposeNoDistantLeader(long delayMs) {
-        fleet.ids().forEach(group -> fleet.await(fleet.host(1).transferLeadership(group, 1, Fleet.TIMEOUT)));
+        letFirstHostLead();
         for (String follower : List.of("h2", "h3")) {
             fleet.stage.setDelay("h1", follower, delayMs);
             fleet.stage.setDelay(follower, "h1", delayMs);
@@ -109,11 +114,38 @@ class RestartedReplicasTest {
     }
 
     @Test
-    void oneHostFindsItsLeadersWhileAnotherPeerIsDown() {
-        fleet.ids().forEach(group -> fleet.await(fleet.host(1).transferLeadership(group, 1, Fleet.TIMEOUT)));
-        fleet.stage.runFor(60_000);
-        fleet.crash(2);
+    void leaseStillAddsToTheWaitForALatePeer() {
+        fleet.ids()
+                .forEach(group ->
+                        fleet.await(fleet.host(1).groups().setLease(group, Duration.ofMillis(500), Fleet.TIMEOUT)));
+        IntStream.rangeClosed(1, 3).forEach(fleet::crash);
+        IntStream.rangeClosed(1, 3).forEach(fleet::start);
+
+        fleet.stage.runFor(1_450);
+
+        assertThat(fleet.ids()).noneMatch(group -> fleet.host(1).leader(group).isKnown());
+    }
+
+    /** The followers sleep, and the leader's host returns just before they would miss its pulses. */
+    @Test
+    void formerLeaderDelaysNoElection() {
+        letFirstHostLead();
+        fleet.stage.runFor(40_000);
+        fleet.crash(1);
+        fleet.stage.runFor(800);
+
+        fleet.start(1);
+        fleet.stage.runFor(PROMPT_MS);
+
+        assertThat(fleet.ids()).allMatch(group -> fleet.host(1).leader(group).isKnown());
+    }
+
+    @Test
+    void oneHostFindsItsLeadersWithoutTheOtherPeer() {
+        letFirstHostLead();
         fleet.crash(3);
+        fleet.stage.runFor(60_000);
+        fleet.stage.partition(List.of("h2"), List.of("h3"));
 
         fleet.start(3);
         fleet.stage.runFor(PROMPT_MS);
