@@ -141,7 +141,11 @@ public final class Hibernation implements ReplicaHooks {
 
     /** Wakes the replica for a message. Returns false if the message needs no more handling. */
     public boolean onMessage(Replica replica, Message message) {
-        if (RestartedReplicas.isVainQuestion(replica, message)) {
+        if (RestartedReplicas.isQuestionForAnother(replica, message)) {
+            long leader = replica.raft().leaderId();
+            if (leader != 0 && leader != message.from() && replica.sleep().phase() != Phase.PARKED) {
+                idle.wakeLeader(replica); // the sender's membership may lack the leader
+            }
             return false;
         }
         if (!replica.sleep().isAwake()) {

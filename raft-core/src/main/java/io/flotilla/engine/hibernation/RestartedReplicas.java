@@ -6,7 +6,6 @@ import io.flotilla.model.LocalInput;
 import io.flotilla.model.Message;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.replica.Replica;
-import io.flotilla.replica.SleepState.Phase;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -53,16 +52,14 @@ final class RestartedReplicas {
     }
 
     /**
-     * Whether the message is a question that the replica must drop, because it knows no other leader than the sender.
-     * Handling it would only move the replica's next election. A replica with an empty log takes it for a pre-vote.
+     * Whether the message is a member's question, and the replica is not the leader. Such a replica must not handle it,
+     * because that would move its next election.
      */
-    static boolean isVainQuestion(Replica replica, Message message) {
-        if (!(message instanceof Message.PreVote preVote) || !preVote.isQuestion()) {
-            return false;
-        }
-        long leader =
-                replica.sleep().phase() == Phase.PARKED ? 0 : replica.raft().leaderId();
-        return (leader == 0 || leader == message.from()) && replica.raft().lastIndex() > 0;
+    static boolean isQuestionForAnother(Replica replica, Message message) {
+        return message instanceof Message.PreVote preVote
+                && preVote.isQuestion()
+                && replica.raft().role() != RoleKind.LEADER
+                && replica.raft().membership().members().containsKey(message.from());
     }
 
     void add(Replica replica) {

@@ -140,6 +140,21 @@ class RestartedReplicasTest {
         assertThat(fleet.ids()).allMatch(group -> fleet.host(1).leader(group).isKnown());
     }
 
+    /** The third host returns before the second has missed the pulses of the dead leader. */
+    @Test
+    void returningFollowerGetsItsShareOfTheNextElections() {
+        letFirstHostLead();
+        fleet.stage.runFor(40_000);
+        fleet.crash(1);
+        fleet.stage.runFor(300);
+
+        fleet.restart(3);
+        fleet.stage.runFor(5_000);
+
+        assertThat(fleet.ids().mapToObj(group -> fleet.host(2).leader(group).hostId()))
+                .containsOnly("h2", "h3");
+    }
+
     @Test
     void oneHostFindsItsLeadersWithoutTheOtherPeer() {
         letFirstHostLead();
