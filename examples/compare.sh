@@ -6,7 +6,7 @@
 #   "production" adds TLS, sessions, metrics and G1. "flotilla" runs the state machine on the protocol thread, and "rocksdb" stores each write.
 #   "pebble" and "tan" are dragonboat's log stores, and "pebble-disk" also stores each write.
 # compare.sh --table
-#   Regenerates the table and the charts from existing results.
+#   Regenerates the tables and the chart from existing results.
 #
 # The other systems' drivers are in examples/benchmark/peers; --peers=DIR is accepted and ignored. A system whose toolchain
 # is missing is skipped and listed at the end. WARMUP (20) and SECONDS_MEASURED (10) set the length of a run in seconds.

@@ -1,29 +1,45 @@
 package io.flotilla.example.benchmark;
 
 import java.io.IOException;
+import java.math.BigDecimal;
+import java.math.MathContext;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.OptionalDouble;
 import java.util.StringJoiner;
-import java.util.stream.Stream;
 
-/** Renders the README's headline figures from the raw results. */
+/** Renders the README's figures from the raw results, with two significant digits. */
 final class ReadmeTable {
     private static final List<String> ROWS =
             List.of("write-48x16-w256", "read-48-w1", "write-1x128-w1024", "orders-rate");
+    private static final String BUSY = "busy-";
+    private static final List<String> ON_DISK = List.of("flotilla-rocksdb", "dragonboat-pebble-disk");
+    private static final MathContext DIGITS = new MathContext(2);
 
     private ReadmeTable() {}
 
-    /** The table of busy groups. It has a line for each number of groups, with the rate and the time of a restart. */
+    /** Whether a row belongs to the table of busy groups. */
+    static boolean isBusy(Row row) {
+        return row.id().startsWith(BUSY);
+    }
+
+    /** The table of busy groups on disk. It has a line for each number of groups that was measured. */
     static String renderGroups(List<Row> rows, Path results) throws IOException {
-        StringJoiner head = new StringJoiner(" | ", "| ", " |\n").add("Busy groups");
-        Stream.of(BusySeries.values()).forEach(series -> head.add(series.title()));
-        StringBuilder out = new StringBuilder(head + "| ---: |" + " ---: |".repeat(BusySeries.values().length) + "\n");
-        GroupsChart.read(rows, results).forEach((groups, found) -> {
-            StringJoiner line = new StringJoiner(" | ", "| ", " |\n").add(Metric.OPS.format(groups));
-            Stream.of(BusySeries.values()).forEach(series -> line.add(cell(series, found)));
-            out.append(line);
-        });
+        StringBuilder out = new StringBuilder("| Busy groups | Writes a second: Flotilla | dragonboat"
+                + " | Median latency: Flotilla | dragonboat | Restart: Flotilla | dragonboat |\n|"
+                + " ---: |".repeat(7) + "\n");
+        for (Row row : rows) {
+            RowResults found = RowResults.read(results, row);
+            if (isBusy(row) && !found.runs().isEmpty()) {
+                StringJoiner line = new StringJoiner(" | ", "| ", " |\n")
+                        .add(Metric.OPS.format(Integer.parseInt(row.id().substring(BUSY.length()))));
+                for (Metric metric : List.of(Metric.OPS, Metric.P50, Metric.RESTART)) {
+                    ON_DISK.forEach(system -> line.add(figure(found, system, metric)));
+                }
+                out.append(line);
+            }
+        }
         return out.toString();
     }
 
@@ -46,22 +62,28 @@ final class ReadmeTable {
         return out.toString();
     }
 
-    private static String cell(BusySeries series, RowResults found) {
-        OptionalDouble rate = series.ops(found);
-        OptionalDouble restart = series.median(found, Metric.RESTART);
-        return rate.isEmpty() || restart.isEmpty()
-                ? "–"
-                : Metric.OPS.format(rate.getAsDouble()) + "/s; " + Metric.RESTART.format(restart.getAsDouble());
-    }
-
     private static String cell(Row row, RowResults found, String system) {
-        OptionalDouble rate = found.median(system, Metric.OPS);
-        OptionalDouble tail = found.median(system, Metric.P99);
-        if (rate.isEmpty()) {
+        if (found.median(system, Metric.OPS).isEmpty()) {
             return "–";
         }
-        boolean showsTail = row.metrics().contains(Metric.P99) && tail.isPresent();
-        return Metric.OPS.format(rate.getAsDouble()) + "/s"
-                + (showsTail ? "; p99 " + Metric.P99.format(tail.getAsDouble()) : "");
+        String tail = row.metrics().contains(Metric.P99) ? "; p99 " + figure(found, system, Metric.P99) : "";
+        return figure(found, system, Metric.OPS) + "/s" + tail;
+    }
+
+    private static String figure(RowResults found, String system, Metric metric) {
+        OptionalDouble median = found.median(system, metric);
+        if (median.isEmpty()) {
+            return "–";
+        }
+        return switch (metric) {
+            case P50, P99 -> round(median.getAsDouble() / 1000) + " ms";
+            case RESTART -> round(median.getAsDouble()) + " s";
+            default -> round(median.getAsDouble());
+        };
+    }
+
+    private static String round(double value) {
+        BigDecimal rounded = BigDecimal.valueOf(value).round(DIGITS);
+        return String.format(Locale.ROOT, "%,." + Math.max(0, rounded.scale()) + "f", rounded);
     }
 }

@@ -29,7 +29,6 @@ public final class ResultTable {
             Path page = Path.of(arguments[2]);
             Files.writeString(page, replaceIn(Files.readString(page), table));
             Files.writeString(page.resolveSibling(ResultChart.FILE), ResultChart.render(rows, results));
-            Files.writeString(page.resolveSibling(GroupsChart.FILE), GroupsChart.render(rows, results));
             Path readme = page.resolveSibling("../../README.md");
             Files.writeString(readme, replaceInReadme(Files.readString(readme), rows, results));
         } else {
@@ -43,7 +42,7 @@ public final class ResultTable {
                         "| Workload | Figure | Default | Production | Best peer | Default ÷ peer | Production ÷ peer |\n")
                 .append("| --- | --- | ---: | ---: | ---: | ---: | ---: |\n");
         Set<String> machines = new TreeSet<>();
-        for (Row row : rows.stream().filter(each -> !GroupsChart.shows(each)).toList()) {
+        for (Row row : rows.stream().filter(each -> !ReadmeTable.isBusy(each)).toList()) {
             RowResults found = RowResults.read(results, row);
             if (!found.runs().isEmpty()) {
                 append(out, row, found);

@@ -32,20 +32,25 @@ final class ResultTableTest {
     }
 
     @Test
-    void busyRowsAreDrawnInsteadOfListed(@TempDir Path results) throws IOException {
-        List<Row> rows = Row.parse(
-                List.of("busy-1 | write | 1 | 16 | 1 | one | ops", "busy-2000 | write | 2000 | 16 | 1 | many | ops"));
+    void busyRowsHaveTheirOwnTableOfRoundedMedians(@TempDir Path results) throws IOException {
+        List<Row> rows = Row.parse(List.of(
+                "busy-1 | busy | 1 | 16 | 1 | one | ops",
+                "busy-500 | busy | 500 | 16 | 1 | some | ops",
+                "busy-2000 | busy | 2000 | 16 | 1 | many | ops"));
         Files.write(
                 results.resolve("busy-1.jsonl"),
                 List.of(
-                        line("flotilla-default", 500, 1),
-                        line("dragonboat-pebble", 50, 1),
-                        line("dragonboat-tan", 100, 1)));
-        Files.write(results.resolve("busy-2000.jsonl"), List.of(line("flotilla-default", 1_000, 1)));
+                        line("flotilla-rocksdb", 90_000, 1),
+                        line("flotilla-rocksdb", 34_567, 2_040),
+                        line("flotilla-rocksdb", 10, 9_000),
+                        line("dragonboat-pebble-disk", 996, 2_738_175)));
+        Files.write(results.resolve("busy-2000.jsonl"), List.of(line("flotilla-rocksdb", 1_000, 586)));
 
         assertThat(ResultTable.render(rows, results)).doesNotContain("many");
-        assertThat(GroupsChart.render(rows, results)).contains(">2,000<", "points='50,175 660,60'", "points='50,267'");
-        assertThat(ReadmeTable.renderGroups(rows, results)).contains("| 1 | 500/s; 3 s | 100/s; 3 s | – | – |");
+        assertThat(ReadmeTable.renderGroups(rows, results).lines().skip(2))
+                .containsExactly(
+                        "| 1 | 35,000 | 1,000 | 2.0 ms | 2,700 ms | 2.5 s | 2.5 s |",
+                        "| 2,000 | 1,000 | – | 0.59 ms | – | 2.5 s | – |");
     }
 
     @Test
