@@ -186,7 +186,7 @@ class ServerDisksTest {
             run(settings("old", disk.path()), Values::new, (shards, admin) -> {
                 fill(shards, 250);
                 leave(disk, 9 << 20);
-                delete(shards, 0, 140);
+                untilAdmitted(() -> delete(shards, 0, 140));
                 awaitProblem(admin, "cannot give the space of deleted data back");
                 delete(shards, 140, 200);
                 assertThat(disk.path().toFile().getUsableSpace()).isGreaterThan(8 << 20);
@@ -221,11 +221,12 @@ class ServerDisksTest {
                 }
                 admin.openReserve("a", Duration.ZERO, TIMEOUT);
                 await().atMost(TIMEOUT).until(() -> disk.path().toFile().getUsableSpace() > 8 << 20);
-                untilAdmitted(() -> fill(shards, 1));
+                fill(shards, 1);
             });
         }
     }
 
+    /** A leader counts a burst against the disk until two reports have passed, so it may refuse the next command. */
     private static void untilAdmitted(Runnable commands) {
         await().atMost(TIMEOUT)
                 .pollDelay(Duration.ZERO)
@@ -294,7 +295,8 @@ class ServerDisksTest {
         for (int i = 0; i < keys; i++) {
             byte[] value = new byte[100_000];
             random.nextBytes(value);
-            shards.propose(Lists.bytes("key-" + i), value, TIMEOUT).join();
+            byte[] key = Lists.bytes("key-" + i);
+            untilAdmitted(() -> shards.propose(key, value, TIMEOUT).join());
         }
     }
 
