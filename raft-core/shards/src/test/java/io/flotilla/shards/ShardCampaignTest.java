@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.flotilla.shards.format.Opcode;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -36,42 +37,86 @@ class ShardCampaignTest {
     private static final int ROCKSDB_SEEDS = Integer.getInteger("shards.rocksDbSeeds", 5);
     private static final int FULL_DISK_SEEDS = Integer.getInteger("shards.fullDiskSeeds", 2);
 
+    /** The most seeds that may be needed to reach all {@link #SITUATIONS}. */
+    private static final int COVERAGE_SEEDS = 200;
+
+    private static final List<String> SITUATIONS = List.of(
+            "backup",
+            "failed backup",
+            "late step",
+            "replica move",
+            "repair",
+            "repair of the map",
+            "lost range",
+            "step " + Opcode.CANCEL.code(),
+            "step " + Opcode.RETIRE.code(),
+            "repair of the registry",
+            "forgotten group",
+            "hung update",
+            "uncommitted creation",
+            "missing target",
+            "forgotten host",
+            "read after a repair",
+            "lasting TWO_CRASHES",
+            "lasting FULL_DISK",
+            "lasting STALLED_DISK",
+            "lasting PARTITION",
+            "move without room",
+            "thrown command",
+            "adoption",
+            "restore",
+            "fired timer",
+            "cancelled timer",
+            "repeated event",
+            "failed sink",
+            "hung sink",
+            "message",
+            "returned message",
+            "consistent cut",
+            "lapsed hold",
+            "upgrade from format 2",
+            "upgrade from format 3",
+            "warning after a repair",
+            "rejected message",
+            "refunding rejection",
+            "rejection below format 4",
+            "large key",
+            "refused key",
+            "step " + Opcode.FIRE.code(),
+            "busy neighbours",
+            "step " + Opcode.FORGET_RELEASES.code(),
+            "undeliverable event",
+            "failed handler",
+            "skipped event",
+            "late skip",
+            "failure in a search",
+            "clear",
+            "date",
+            "step " + Opcode.SET_CLOCK.code());
+
     @Test
     void everySeedKeepsTheInvariants() throws InterruptedException {
-        Map<String, Integer> reached = run(SEEDS, seed -> new ShardRun(seed, Mistake.NONE));
+        LongFunction<ShardRun> runs = seed -> new ShardRun(seed, Mistake.NONE);
+        Map<String, Integer> reached = run(FIRST, SEEDS, runs);
+        int seeds = SEEDS;
+        // Few seeds lose a range, and any change of timing changes which ones do.
+        for (; SEEDS >= 20 && seeds < COVERAGE_SEEDS && !reached.keySet().containsAll(SITUATIONS); seeds += 10) {
+            run(FIRST + seeds, 10, runs).forEach((what, count) -> reached.merge(what, count, Integer::sum));
+        }
 
-        System.out.println(SEEDS + " seeds reached " + reached);
+        System.out.println(seeds + " seeds reached " + reached);
         if (SEEDS >= 20) {
-            assertThat(reached)
-                    .containsKeys("backup", "failed backup", "late step", "replica move", "repair", "repair of the map")
-                    .containsKeys("lost range", "step " + Opcode.CANCEL.code(), "step " + Opcode.RETIRE.code())
-                    .containsKeys("repair of the registry", "forgotten group", "hung update")
-                    .containsKeys("uncommitted creation", "missing target", "forgotten host", "read after a repair")
-                    .containsKeys(
-                            "lasting TWO_CRASHES", "lasting FULL_DISK", "lasting STALLED_DISK", "lasting PARTITION")
-                    .containsKeys("move without room", "thrown command", "adoption", "restore")
-                    .containsKeys("fired timer", "cancelled timer", "repeated event", "failed sink", "hung sink")
-                    .containsKeys(
-                            "message",
-                            "returned message",
-                            "consistent cut",
-                            "lapsed hold",
-                            "upgrade from format 2",
-                            "upgrade from format 3",
-                            "warning after a repair")
-                    .containsKeys("rejected message", "refunding rejection", "rejection below format 4", "large key")
-                    .containsKeys("refused key", "step " + Opcode.FIRE.code())
-                    .containsKeys("busy neighbours", "step " + Opcode.FORGET_RELEASES.code())
-                    .containsKeys("undeliverable event", "failed handler", "skipped event", "late skip")
-                    .containsKeys("failure in a search", "clear", "date", "step " + Opcode.SET_CLOCK.code())
-                    .doesNotContainValue(0);
+            assertThat(reached.keySet()).containsAll(SITUATIONS);
+            assertThat(reached).doesNotContainValue(0);
         }
     }
 
     @Test
     void seedsOnRocksDbKeepTheInvariants(@TempDir Path directory) throws InterruptedException {
         Map<String, Integer> reached = run(
-                ROCKSDB_SEEDS, seed -> new ShardRun(seed, Mistake.NONE).onRocksDb(directory.resolve("seed" + seed)));
+                FIRST,
+                ROCKSDB_SEEDS,
+                seed -> new ShardRun(seed, Mistake.NONE).onRocksDb(directory.resolve("seed" + seed)));
 
         System.out.println(ROCKSDB_SEEDS + " seeds on RocksDB reached " + reached);
         if (ROCKSDB_SEEDS >= 5) {
@@ -130,15 +175,16 @@ class ShardCampaignTest {
     }
 
     /** Runs two seeds at a time, and throws the failure of the lowest one. */
-    private static Map<String, Integer> run(int seeds, LongFunction<ShardRun> runs) throws InterruptedException {
+    private static Map<String, Integer> run(long first, int seeds, LongFunction<ShardRun> runs)
+            throws InterruptedException {
         ExecutorService threads = Executors.newFixedThreadPool(2);
         Map<Long, Future<ShardRun>> results = new TreeMap<>();
-        LongStream.range(FIRST, FIRST + seeds)
+        LongStream.range(first, first + seeds)
                 .forEach(seed ->
                         results.put(seed, threads.submit(() -> runs.apply(seed).run(threads::isShutdown))));
         Map<String, Integer> reached = new TreeMap<>();
         try {
-            for (long seed = FIRST; seed < FIRST + seeds; seed++) {
+            for (long seed = first; seed < first + seeds; seed++) {
                 try {
                     Objects.requireNonNull(results.remove(seed))
                             .get()
