@@ -51,6 +51,9 @@ final class RunningClient {
                 done.containsAll(possible),
                 Invariant.RUNNING_CLIENTS,
                 () -> "a new client can " + possible + ", but the running one only " + done);
+        if (cluster.settings.cutsCommands()) {
+            behind(freshSubscriptions).forEach(group -> awaitBacklog(group, freshSubscriptions));
+        }
         cluster.require(
                 behind(freshSubscriptions).isEmpty(),
                 Invariant.RUNNING_CLIENTS,
@@ -59,6 +62,19 @@ final class RunningClient {
             cluster.reach("running client compared");
         }
         old.close();
+    }
+
+    /**
+     * A fetch brings at most one command that was cut into parts, so a steady load can outrun a distant subscriber.
+     * Waits only while its index keeps rising. A command takes a round trip for its size, and one for its bytes.
+     */
+    private void awaitBacklog(long group, Map<Long, RecordingSubscriber<LogEntry>> others) {
+        RecordingSubscriber<LogEntry> own = subscriptions.get(group);
+        boolean advances = true;
+        while (advances && behind(others).contains(group)) {
+            long last = lastIndex(own);
+            advances = cluster.stage.runUntil(() -> lastIndex(own) > last, 3 * cluster.settings.roundTripMs());
+        }
     }
 
     private FleetClient open(String name) {
