@@ -111,6 +111,7 @@ final class Clients {
         if (copy != null && copy.restoring) {
             cluster.reach("proposal during a restore");
         }
+        long sentMs = cluster.nowMs();
         calls.<ProposalResult>request(
                 host,
                 "propose",
@@ -123,18 +124,26 @@ final class Clients {
                 failure -> {
                     group.history.onFailed(commandId, failure);
                     cluster.require(
-                            !(failure instanceof FlotillaException.Busy busy) || isExpected(busy),
+                            !(failure instanceof FlotillaException.Busy busy) || isExpected(busy, host, sentMs),
                             Invariant.BOUNDED,
                             () -> host + " refuses a proposal: " + failure.getMessage());
                     then.accept(failure);
                 });
     }
 
-    /** The load is far below every limit but that of a full disk, unless the run has lowered the limit of admission. */
-    private boolean isExpected(FlotillaException.Busy refusal) {
+    /**
+     * The load is far below every limit but that of a full disk, unless the run has lowered the limit of admission, or
+     * a client leaves large results unread.
+     */
+    private boolean isExpected(FlotillaException.Busy refusal, Caller caller, long sentMs) {
         String reason = String.valueOf(refusal.getMessage());
         boolean lowered = cluster.settings.limits().groupsInProgress() < InternalLimits.PRODUCTION.groupsInProgress();
-        return reason.contains("disk") || (lowered && reason.contains("request queue"));
+        boolean unread = cluster.settings.largeResults()
+                && caller instanceof FleetClient client
+                && client.mayHaveBacklog(sentMs);
+        return reason.contains("disk")
+                || (lowered && reason.contains("request queue"))
+                || (unread && reason.contains("memory for this connection"));
     }
 
     /** Writes as a leader's task would, also after that leadership has ended. */

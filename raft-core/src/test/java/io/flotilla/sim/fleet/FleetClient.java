@@ -14,12 +14,16 @@ import org.jspecify.annotations.Nullable;
 
 /** A {@link ClusterClient} across its restarts. Each process draws its machine, and its seeds or a load balancer. */
 final class FleetClient implements Caller {
+    /** The time allowed for a client that reads again to empty a full connection. */
+    private static final long DRAIN_MS = 5_000;
+
     private final Cluster cluster;
     private final String name;
     private final IdentityHashMap<CompletableFuture<?>, String> pending = new IdentityHashMap<>();
     private FleetHost machine;
     private @Nullable ClientProcess running;
     private boolean closing;
+    private long backlogUntilMs;
     private long process;
 
     FleetClient(Cluster cluster, String name) {
@@ -73,10 +77,16 @@ final class FleetClient implements Caller {
         } else if (dice < 8) {
             cluster.log(name + " does not read for " + ms + " ms");
             current.network().setReading(false);
+            backlogUntilMs = Math.max(backlogUntilMs, cluster.nowMs() + ms + DRAIN_MS);
             cluster.after(ms, () -> current.network().setReading(true));
         } else {
             end();
         }
+    }
+
+    /** Whether responses that this client has not read may still occupy a server's memory. */
+    boolean mayHaveBacklog(long atMs) {
+        return atMs < backlogUntilMs;
     }
 
     void heal() {
@@ -115,6 +125,7 @@ final class FleetClient implements Caller {
         }
         running = null;
         process++;
+        backlogUntilMs = 0;
         pending.clear();
     }
 
