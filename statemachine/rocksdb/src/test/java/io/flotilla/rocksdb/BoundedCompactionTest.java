@@ -190,7 +190,9 @@ class BoundedCompactionTest extends Replicas {
         flushes.setBytesPerSecond(1L << 30);
         SOON.until(database::isStalled);
 
-        CompletableFuture<Void> writer = CompletableFuture.runAsync(() -> fill(stalled, 1));
+        // On JDK 25 with two cores, the default executor has one thread, which this writer would keep.
+        CompletableFuture<Void> writer =
+                CompletableFuture.runAsync(() -> fill(stalled, 1), task -> new Thread(task).start());
         try {
             stalls.set(false);
             Replica healthy = open(stores, "b");
