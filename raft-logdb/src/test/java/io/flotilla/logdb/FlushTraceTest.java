@@ -109,7 +109,13 @@ class FlushTraceTest {
 
     private static List<String> run(List<String> strace, Path store, int directCommits)
             throws IOException, InterruptedException {
-        Process child = SavingChild.start(strace, store, BATCHES, directCommits);
+        Process child = SavingChild.start(
+                strace,
+                SavingChild.class,
+                store.toString(),
+                Integer.toString(BATCHES),
+                Integer.toString(directCommits),
+                SavingChild.AWAIT_WAL);
         try (BufferedReader lines = child.inputReader()) {
             return lines.lines().toList();
         } finally {

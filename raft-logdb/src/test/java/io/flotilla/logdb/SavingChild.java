@@ -14,16 +14,21 @@ import io.flotilla.testkit.Logs;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 
 /**
  * A process that saves batches in sequence and prints {@code saved n} for each durable one. The content of batch n is
  * derived from n, so that another process can verify it. Arguments: the directory, the number of batches to save, and
- * after how many the store gets WAL files. It continues from the store's last batch.
+ * after how many the store gets WAL files. It continues from the store's last batch. With the fourth argument
+ * {@link #AWAIT_WAL}, it waits after that many batches until the WAL files exist.
  */
 final class SavingChild {
+    static final String AWAIT_WAL = "await-wal";
+
     private static final int GROUPS = 8;
     private static final int KEPT = 40;
     private static final long TERM = 1;
@@ -31,7 +36,8 @@ final class SavingChild {
 
     private SavingChild() {}
 
-    public static void main(String[] arguments) throws LogDbException {
+    public static void main(String[] arguments) throws LogDbException, IOException, InterruptedException {
+        boolean awaitsWal = arguments.length > 3 && arguments[3].equals(AWAIT_WAL);
         long end = Long.parseLong(arguments[1]);
         WalStore.Limits usual = WalStore.Limits.DEFAULT;
         WalStore.Limits limits = new WalStore.Limits(
@@ -41,10 +47,24 @@ final class SavingChild {
             for (long n = number(db) + 1; n <= end; n++) {
                 db.save(batch(n));
                 say("saved " + n);
+                if (awaitsWal && n == limits.directCommits()) {
+                    awaitWal(db, Path.of(arguments[0]));
+                }
             }
         } catch (LogDbException e) {
             say(e.reason() + " " + e.getMessage());
             throw e;
+        }
+    }
+
+    /** A background thread creates the WAL files. Until they exist, the store's size is that of LMDB's file. */
+    private static void awaitWal(LogDb db, Path directory) throws IOException, InterruptedException {
+        long began = System.nanoTime();
+        while (db.info().fileBytes() <= Files.size(directory.resolve("data.mdb"))) {
+            if (System.nanoTime() - began > TimeUnit.MINUTES.toNanos(1)) {
+                throw new IOException(directory + " has no WAL files after a minute");
+            }
+            Thread.sleep(10);
         }
     }
 
