@@ -66,6 +66,13 @@ class FullStoreTest {
             Path store = disk.path().resolve("store");
             long last;
             try (LogDb db = open(store, withFiles)) {
+                if (withFiles) {
+                    // The files must exist before the entries take their space.
+                    WriteBatch first = new WriteBatch();
+                    first.records().add(new WriteBatch.RecordWrite("first", new byte[1]));
+                    db.save(first);
+                    SavingChild.awaitWal(db, store);
+                }
                 last = fill(db, 1, entryBytes);
                 checkRefusesAndRecovers(db, last, entryBytes);
             }

@@ -24,7 +24,7 @@ import java.util.concurrent.TimeUnit;
  * A process that saves batches in sequence and prints {@code saved n} for each durable one. The content of batch n is
  * derived from n, so that another process can verify it. Arguments: the directory, the number of batches to save, and
  * after how many the store gets WAL files. It continues from the store's last batch. With the fourth argument
- * {@link #AWAIT_WAL}, it waits after that many batches until the WAL files exist.
+ * {@link #AWAIT_WAL}, a process with a new store waits after that many batches until the WAL files exist.
  */
 final class SavingChild {
     static final String AWAIT_WAL = "await-wal";
@@ -58,7 +58,7 @@ final class SavingChild {
     }
 
     /** A background thread creates the WAL files. Until they exist, the store's size is that of LMDB's file. */
-    private static void awaitWal(LogDb db, Path directory) throws IOException, InterruptedException {
+    static void awaitWal(LogDb db, Path directory) throws IOException, InterruptedException {
         long began = System.nanoTime();
         while (db.info().fileBytes() <= Files.size(directory.resolve("data.mdb"))) {
             if (System.nanoTime() - began > TimeUnit.MINUTES.toNanos(1)) {
