@@ -1,6 +1,7 @@
 package io.flotilla.logdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.flotilla.logdb.journal.Compactor;
 import io.flotilla.logdb.wal.WalStore;
@@ -16,9 +17,9 @@ import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /**
  * A process that saves batches in sequence and prints {@code saved n} for each durable one. The content of batch n is
@@ -36,7 +37,7 @@ final class SavingChild {
 
     private SavingChild() {}
 
-    public static void main(String[] arguments) throws LogDbException, IOException, InterruptedException {
+    public static void main(String[] arguments) throws LogDbException {
         boolean awaitsWal = arguments.length > 3 && arguments[3].equals(AWAIT_WAL);
         long end = Long.parseLong(arguments[1]);
         WalStore.Limits usual = WalStore.Limits.DEFAULT;
@@ -58,14 +59,10 @@ final class SavingChild {
     }
 
     /** A background thread creates the WAL files. Until they exist, the store's size is that of LMDB's file. */
-    static void awaitWal(LogDb db, Path directory) throws IOException, InterruptedException {
-        long began = System.nanoTime();
-        while (db.info().fileBytes() <= Files.size(directory.resolve("data.mdb"))) {
-            if (System.nanoTime() - began > TimeUnit.MINUTES.toNanos(1)) {
-                throw new IOException(directory + " has no WAL files after a minute");
-            }
-            Thread.sleep(10);
-        }
+    static void awaitWal(LogDb db, Path directory) {
+        await("the WAL files")
+                .atMost(Duration.ofMinutes(1))
+                .until(() -> db.info().fileBytes() > Files.size(directory.resolve("data.mdb")));
     }
 
     /** Begins such a process behind {@code prefix}, a command that runs another; empty for none. */
