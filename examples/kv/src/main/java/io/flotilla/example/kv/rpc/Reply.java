@@ -2,14 +2,13 @@ package io.flotilla.example.kv.rpc;
 
 import io.flotilla.example.kv.api.ResponseMemory;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import org.apache.thrift.TApplicationException;
 import org.apache.thrift.TException;
 import org.apache.thrift.TSerializable;
 import org.apache.thrift.protocol.TBinaryProtocol;
 import org.apache.thrift.protocol.TMessage;
 import org.apache.thrift.protocol.TMessageType;
-import org.apache.thrift.transport.TMemoryBuffer;
+import org.apache.thrift.transport.TIOStreamTransport;
 
 /**
  * The reply to a Thrift call.
@@ -56,26 +55,24 @@ record Reply(TMessage head, TSerializable body, int bodyBytes, boolean last, Run
 
     /** Encodes the reply as a frame. */
     ByteBuf encodeFramed() {
-        TMemoryBuffer out = encode(new byte[LENGTH_BYTES]);
-        int length = out.length();
-        return Unpooled.wrappedBuffer(out.getArray(), 0, length).setInt(0, length - LENGTH_BYTES);
+        ByteBuf frame = encode(new byte[LENGTH_BYTES]);
+        return frame.setInt(0, frame.readableBytes() - LENGTH_BYTES);
     }
 
     /** Encodes the reply without a frame, for a client that uses the unframed transport. */
     ByteBuf encodeUnframed() {
-        TMemoryBuffer out = encode(new byte[0]);
-        return Unpooled.wrappedBuffer(out.getArray(), 0, out.length());
+        return encode(new byte[0]);
     }
 
-    private TMemoryBuffer encode(byte[] before) {
+    private ByteBuf encode(byte[] before) {
         try {
-            TMemoryBuffer out = new TMemoryBuffer(HEAD_BYTES + bodyBytes);
+            SegmentedBuffer out = new SegmentedBuffer(HEAD_BYTES + bodyBytes);
             out.write(before, 0, before.length);
-            TBinaryProtocol protocol = new TBinaryProtocol(out);
+            TBinaryProtocol protocol = new TBinaryProtocol(new TIOStreamTransport(out));
             protocol.writeMessageBegin(head);
             body.write(protocol);
             protocol.writeMessageEnd();
-            return out;
+            return out.toByteBuf();
         } catch (TException e) {
             throw new IllegalStateException("cannot serialize the reply", e);
         }

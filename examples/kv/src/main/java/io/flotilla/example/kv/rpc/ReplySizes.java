@@ -8,7 +8,7 @@ import io.flotilla.example.kv.store.Change;
 import io.flotilla.example.kv.store.KvCommand;
 import java.util.List;
 
-/** Estimates the encoded size of replies. An estimate that is too low would make the reply's buffer double. */
+/** Estimates the encoded size of replies. The estimate sizes a reply's buffer and its reserved memory. */
 final class ReplySizes {
     /** The field headers, lengths, revision and TTL of one element of a list. */
     private static final int ELEMENT_BYTES = 48;

@@ -171,8 +171,13 @@ final class SmallNode implements AutoCloseable {
         assertThat(Files.readString(log)).doesNotContain("OutOfMemoryError", "LEAK", "failed unexpectedly");
     }
 
+    /** Fails with the node's log if the node has exited, which explains a closed connection. */
     @Override
-    public void close() {
-        process.destroyForcibly().onExit().join();
+    public void close() throws IOException {
+        try {
+            assertAlive();
+        } finally {
+            process.destroyForcibly().onExit().join();
+        }
     }
 }
