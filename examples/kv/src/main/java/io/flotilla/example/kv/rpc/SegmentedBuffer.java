@@ -14,12 +14,13 @@ final class SegmentedBuffer extends OutputStream {
     static final int SEGMENT_BYTES = 64 << 10;
 
     private final List<ByteBuf> segments = new ArrayList<>();
-    private ByteBuf last;
+    private final int expectedBytes;
+    private int allocatedBytes;
+    private ByteBuf last = Unpooled.EMPTY_BUFFER;
 
     /** @param expectedBytes an estimate of the output's size, at least 1 */
     SegmentedBuffer(int expectedBytes) {
-        last = segment(Math.min(expectedBytes, SEGMENT_BYTES));
-        segments.add(last);
+        this.expectedBytes = expectedBytes;
     }
 
     @Override
@@ -43,13 +44,13 @@ final class SegmentedBuffer extends OutputStream {
 
     private ByteBuf writable() {
         if (!last.isWritable()) {
-            last = segment(SEGMENT_BYTES);
+            // Beyond the estimate the capacity at most doubles, so that a small output stays small.
+            int wanted = allocatedBytes < expectedBytes ? expectedBytes - allocatedBytes : allocatedBytes;
+            last = Unpooled.wrappedBuffer(new byte[Math.min(wanted, SEGMENT_BYTES)])
+                    .clear();
+            allocatedBytes += last.capacity();
             segments.add(last);
         }
         return last;
-    }
-
-    private static ByteBuf segment(int bytes) {
-        return Unpooled.wrappedBuffer(new byte[bytes]).clear();
     }
 }

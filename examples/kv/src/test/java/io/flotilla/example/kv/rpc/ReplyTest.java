@@ -18,7 +18,16 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ReplyTest {
     /** With 65,502 characters, the frame fills its first segment exactly. */
     @ParameterizedTest
-    @CsvSource({"0, 0", "65501, 65501", "65502, 65502", "65503, 65503", "200000, 0", "10, 200000", "8000000, 8000000"})
+    @CsvSource({
+        "0, 0",
+        "200, 0",
+        "65501, 65501",
+        "65502, 65502",
+        "65503, 65503",
+        "200000, 0",
+        "10, 200000",
+        "8000000, 8000000"
+    })
     void aReplyOfAnySizeIsEncodedInSmallArrays(int characters, int estimate) throws TException {
         String text = new Random(characters)
                 .ints(characters, 'a', 'z')
@@ -36,6 +45,11 @@ class ReplyTest {
 
         assertThat(frame.readableBytes()).isEqualTo(characters + 34);
         assertThat(frame.nioBuffers()).allMatch(segment -> segment.array().length <= SegmentedBuffer.SEGMENT_BYTES);
+        assertThat(Arrays.stream(frame.nioBuffers())
+                        .mapToInt(segment -> segment.array().length)
+                        .sum())
+                .as("allocated bytes")
+                .isLessThanOrEqualTo(estimate >= characters ? estimate + 128 : 2 * frame.readableBytes());
         assertThat(frame.readInt()).isEqualTo(expected.length);
         assertThat(Arrays.mismatch(ByteBufUtil.getBytes(frame), expected)).isEqualTo(-1);
         assertThat(Arrays.mismatch(ByteBufUtil.getBytes(reply.encodeUnframed()), expected))
