@@ -28,6 +28,7 @@ class ReplyTest {
         "10, 200000",
         "8000000, 8000000"
     })
+    @SuppressWarnings("ByteBufferBackingArray") // measures the whole arrays
     void aReplyOfAnySizeIsEncodedInSmallArrays(int characters, int estimate) throws TException {
         String text = new Random(characters)
                 .ints(characters, 'a', 'z')
