@@ -26,9 +26,15 @@ class EntityCampaignTest {
     private static final int SEEDS = Integer.getInteger("entities.seeds", 20);
     private static final int ROCKSDB_SEEDS = Integer.getInteger("entities.rocksDbSeeds", 2);
 
+    /** The most seeds that may be needed to reach all {@link #PAUSE_SITUATIONS}. */
+    private static final int COVERAGE_SEEDS = 12;
+
+    private static final List<String> PAUSE_SITUATIONS =
+            List.of("call of a hung key", "pause across an election", "pause across a move");
+
     @Test
     void everySeedKeepsTheInvariants() {
-        Map<String, Integer> reached = run(SEEDS, seed -> new EntityRun(seed, EntityMistake.NONE));
+        Map<String, Integer> reached = run(FIRST, SEEDS, seed -> new EntityRun(seed, EntityMistake.NONE));
         if (SEEDS >= 20) {
             assertThat(reached)
                     .containsKeys("crash", "partition", "replica move", "transfer", "full disk", "stall", "repair")
@@ -42,17 +48,22 @@ class EntityCampaignTest {
     @Test
     void seedsOnRocksDbKeepTheInvariants(@TempDir Path directory) {
         run(
+                FIRST,
                 ROCKSDB_SEEDS,
                 seed -> new EntityRun(seed + 1, EntityMistake.NONE).onRocksDb(directory.resolve("seed" + seed)));
     }
 
     @Test
     void seedsWithSlowHandlersKeepTheInvariants(@TempDir Path directory) {
-        Map<String, Integer> reached =
-                run(ROCKSDB_SEEDS, seed -> EntityRun.withPauses(seed, directory.resolve("seed" + seed)));
+        LongFunction<EntityRun> runs = seed -> EntityRun.withPauses(seed, directory.resolve("seed" + seed));
+        Map<String, Integer> reached = run(FIRST, ROCKSDB_SEEDS, runs);
         assertThat(reached).containsKeys("slow handler", "recovery of slow keys");
         if (ROCKSDB_SEEDS >= 2) {
-            assertThat(reached).containsKeys("call of a hung key", "pause across an election", "pause across a move");
+            // Few handlers hang, and a seed with pauses does not repeat exactly.
+            for (int i = ROCKSDB_SEEDS; i < COVERAGE_SEEDS && !reached.keySet().containsAll(PAUSE_SITUATIONS); i++) {
+                run(FIRST + i, 1, runs).forEach((what, count) -> reached.merge(what, count, Integer::sum));
+            }
+            assertThat(reached.keySet()).containsAll(PAUSE_SITUATIONS);
         }
     }
 
@@ -74,9 +85,9 @@ class EntityCampaignTest {
         throw new AssertionError("no seed breaks \"" + mistake.invariant + "\": " + others);
     }
 
-    private static Map<String, Integer> run(int seeds, LongFunction<EntityRun> runs) {
+    private static Map<String, Integer> run(long first, int seeds, LongFunction<EntityRun> runs) {
         Map<String, Integer> reached = new TreeMap<>();
-        for (long seed = FIRST; seed < FIRST + seeds; seed++) {
+        for (long seed = first; seed < first + seeds; seed++) {
             try {
                 runs.apply(seed).run().reached.forEach((what, count) -> reached.merge(what, count, Integer::sum));
             } catch (AssertionError | RuntimeException e) {
