@@ -37,6 +37,11 @@ abstract class Adapter implements Preparing {
 
     void afterCommit() {}
 
+    /** A batch is committed in parts, each of which ends once its writes exceed this size. */
+    long partBytes() {
+        return budget.partBytes();
+    }
+
     /** A lookup has reported damage, which may be the application's own finding. */
     void onDamagedLookup() {}
 
@@ -81,7 +86,7 @@ abstract class Adapter implements Preparing {
             View.Call<Result, Exception> update = () -> machine.update(batch.command(), view);
             long applied = index;
             boolean more = atCommand;
-            while (more && view.changed().heapBytes() - startBytes <= budget.partBytes()) {
+            while (more && view.changed().heapBytes() - startBytes <= partBytes()) {
                 applied = batch.command().index();
                 timeMs = batch.command().timeMs();
                 batch.result(run(view, update));

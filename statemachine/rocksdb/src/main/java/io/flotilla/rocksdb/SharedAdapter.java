@@ -105,6 +105,12 @@ class SharedAdapter extends Adapter implements OnDiskStateMachine<SharedAdapter.
         return rows().newBatch();
     }
 
+    /** A memtable exceeds its size by its last write, and on a full disk its flush must fit into the ballast. */
+    @Override
+    final long partBytes() {
+        return Math.min(super.partBytes(), database.fullMemtableBytes() / 4);
+    }
+
     @Override
     final void afterCommit() {
         coveringSync = database.nextSync();

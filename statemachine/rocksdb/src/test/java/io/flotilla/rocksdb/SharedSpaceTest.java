@@ -13,8 +13,10 @@ import io.flotilla.statemachine.directory.Directories;
 import io.flotilla.statemachine.managed.ManagedStateMachine;
 import io.flotilla.statemachine.testkit.CommandList;
 import io.flotilla.statemachine.testkit.SmallDisk;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -97,6 +99,40 @@ class SharedSpaceTest {
             add(small, 1);
             store.reclaim();
             assertThat(store.database().files.directory.ballast()).isNotEmptyFile();
+        }
+    }
+
+    @Test
+    void deletionFreesADiskThatBatchesLargerThanTheBallastHaveFilled(@TempDir Path scratch) throws Exception {
+        List<byte[]> batch = Collections.nCopies(100, new byte[0]);
+        try (SmallDisk disk = SmallDisk.mount(scratch, 64);
+                SharedRocksDb store = SharedRocksDb.open(disk.path(), Replicas.MEMORY_BYTES);
+                ManagedStateMachine small = open(store, 2)) {
+            assertThat(store.database().files.directory.ballast().toFile().length())
+                    .isBetween(1L, (long) batch.size() * ROW_BYTES / 2);
+            try (ManagedStateMachine large = open(store, 1)) {
+                for (int index = 1; index <= 300; index++) {
+                    add(large, index);
+                }
+                store.database().db.compactRange();
+                // One batch fits into the WAL, but not into a table file as well.
+                long fillerBytes = disk.path().toFile().getUsableSpace() - 110L * ROW_BYTES;
+                Files.write(disk.path().resolve("filler"), new byte[Math.toIntExact(fillerBytes)]);
+                assertThatThrownBy(() -> {
+                            large.update(new CommandList(301, batch));
+                            large.update(new CommandList(401, batch));
+                        })
+                        .hasStackTraceContaining(StorageFullException.class.getName());
+            }
+
+            store.database().delete(1, 1, () -> false);
+
+            // The files of a running compaction are not dropped at once.
+            await().atMost(Duration.ofSeconds(60))
+                    .untilAsserted(() ->
+                            assertThat(disk.path().toFile().getUsableSpace()).isGreaterThan(200L * ROW_BYTES));
+            add(small, 1);
+            assertThat(small.lookup("rows")).isEqualTo(1);
         }
     }
 
