@@ -3,6 +3,7 @@ package io.flotilla.sim.fleet.episode;
 import static io.flotilla.sim.fleet.episode.DirectoryHosts.GROUP;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.NodeHost;
 import io.flotilla.sim.Stage;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.statemachine.directory.Directories;
@@ -12,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 
 /**
  * Directory state machines join, fall behind, leave and are rebuilt under load, while a fault strikes at a random step
@@ -75,15 +77,18 @@ final class DirectoryFaults {
         loaded = true;
         keepWriting();
 
+        BooleanSupplier callHasEnded = () -> true;
         if (rebuilds) {
-            var unused = hosts.host(receiver).groups().rebuild(GROUP, Episode.TIMEOUT);
+            NodeHost caller = hosts.host(receiver);
+            CompletableFuture<?> call = caller.groups().rebuild(GROUP, Episode.TIMEOUT);
+            callHasEnded = () -> call.isDone() || !caller.equals(hosts.host(receiver)); // a crash ends it too
         } else if (joins) {
             var unused = hosts.host("h2").addMember(GROUP, receiver, "", Episode.TIMEOUT);
         } else {
             episode.open(receiver);
         }
         inject(Fault.values()[(int) episode.numbers.below(Fault.values().length)], receiver);
-        requireRecovery(receiver);
+        requireRecovery(receiver, callHasEnded);
     }
 
     private void keepWriting() {
@@ -153,12 +158,14 @@ final class DirectoryFaults {
         return (int) episode.numbers.pick(0, 50, 100);
     }
 
-    private void requireRecovery(String receiver) {
+    /** Health names a rebuild only once it has begun, so its call must have ended too. */
+    private void requireRecovery(String receiver, BooleanSupplier callHasEnded) {
         hosts.within(() -> succeeds(hosts.host("h2").addMember(GROUP, receiver, "", Episode.TIMEOUT)), "no join");
         hosts.within(
-                () -> Episode.HOSTS.stream()
-                        .allMatch(hostId -> hosts.host(hostId).health().problems().stream()
-                                .noneMatch(problem -> problem.contains("rebuilt"))),
+                () -> callHasEnded.getAsBoolean()
+                        && Episode.HOSTS.stream()
+                                .allMatch(hostId -> hosts.host(hostId).health().problems().stream()
+                                        .noneMatch(problem -> problem.contains("rebuilt"))),
                 "a rebuild does not end");
         loaded = false;
         hosts.within(() -> !writing, "a write does not end");
