@@ -22,11 +22,18 @@ class ReleasedProgramTest {
     private static final String RELEASE_09 = "d6df9380";
     private static final String RELEASE_010 = "d68df7ef";
     private static final String RELEASE_011 = "24791eb7";
+    private static final String RELEASE_012 = "564c5f91";
 
     private final Path directory;
 
     ReleasedProgramTest(@TempDir Path directory) {
         this.directory = directory;
+    }
+
+    /** The program of 0.11 has written this data on 0.12. The archive omits the ballast files, which hold no data. */
+    @Test
+    void dataOfRelease012IsKept() throws Exception {
+        assertThat(run(RELEASE_012, "check", directory.resolve("fixture"))).contains("right: check");
     }
 
     @Test

@@ -50,7 +50,17 @@ class ReleasedTaggedDataTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"81fb7912", "33cc8c10", "6927f259", "a7d10047", "eb7e2986", "d6df9380", "d68df7ef", "24791eb7"})
+            strings = {
+                "81fb7912",
+                "33cc8c10",
+                "6927f259",
+                "a7d10047",
+                "eb7e2986",
+                "d6df9380",
+                "d68df7ef",
+                "24791eb7",
+                "564c5f91"
+            })
     void everyNodeHasEveryValueRevisionAndTtl(String release) throws Exception {
         JsonObject saved = unpack(release);
         try (ReleasedNodes nodes = ReleasedNodes.asRecorded(directory, NODES)) {
@@ -76,7 +86,8 @@ class ReleasedTaggedDataTest {
         "eb7e2986, false",
         "d6df9380, false",
         "d68df7ef, false",
-        "24791eb7, false"
+        "24791eb7, false",
+        "564c5f91, false"
     })
     void backupIsRestoredWithEveryValueRevisionAndTtl(String release, boolean regroups) throws Exception {
         JsonObject expected = unpack(release).getAsJsonObject("backup");
