@@ -25,7 +25,7 @@ public record ClusterStatus(
     /**
      * One node.
      *
-     * @param state up, down, draining, leaving or outdated
+     * @param state up, down, draining, leaving, or outdated for a node that is still starting
      * @param report null if it did not answer
      */
     public record Node(

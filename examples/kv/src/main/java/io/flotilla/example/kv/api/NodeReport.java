@@ -2,12 +2,11 @@ package io.flotilla.example.kv.api;
 
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /**
  * What a node reports about itself.
  *
- * @param version its release; null from release 0.3, which does not report one
+ * @param version its release
  * @param address the Raft address that it advertises; empty if it has none
  * @param configVersion the version of its cached configuration; 0 for none
  * @param thrift its Thrift address; empty if it has none
@@ -17,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param counters totals since its start: writes, reads, and per latency stage STAGE_count and STAGE_seconds
  */
 public record NodeReport(
-        @Nullable String version,
+        String version,
         String address,
         String zone,
         long configVersion,

@@ -71,7 +71,8 @@ record ClusterState(
                 GroupCondition.lagOf(replica, group));
     }
 
-    private boolean isOutdated(String id) {
+    /** Whether the node is connected, but has not registered its calls yet. */
+    private boolean isStarting(String id) {
         return NodeCalls.failure(requireNonNull(reports.get(id))) instanceof FlotillaException.Unsupported;
     }
 
@@ -110,8 +111,8 @@ record ClusterState(
                 .map(id -> node(id, replicas.getOrDefault(id, 0), leaders.getOrDefault(id, 0)))
                 .toList();
         List<ClusterStatus.Problem> problems = new ArrayList<>();
-        // Nodes of release 0.2 or earlier do not report which groups they lead.
-        if (reports.keySet().stream().noneMatch(this::isOutdated)) {
+        // A node that is starting does not report which groups it leads.
+        if (reports.keySet().stream().noneMatch(this::isStarting)) {
             groupProblems(problems);
         }
         nodes.forEach(node -> nodeProblems(node, problems));
@@ -147,7 +148,7 @@ record ClusterState(
         NodeReport report = report(id);
         PlacementConfig.Host configured = config == null ? null : config.hosts().get(id);
         String state = !isUp(id)
-                ? (isOutdated(id) ? "outdated" : "down")
+                ? (isStarting(id) ? "outdated" : "down")
                 : configured != null && configured.leaving()
                         ? "leaving"
                         : report != null && report.draining() ? "draining" : "up";
@@ -167,12 +168,11 @@ record ClusterState(
         if (report == null) {
 
             problems.add(
-                    isOutdated(id)
+                    isStarting(id)
                             ? new ClusterStatus.Problem(
                                     "warning",
-                                    id
-                                            + " runs release 0.2 or earlier, or is still starting, so this status is incomplete",
-                                    "finish the upgrade")
+                                    id + " is still starting, so this status is incomplete",
+                                    "ask again; if this lasts, read its log")
                             : new ClusterStatus.Problem(
                                     "error",
                                     "node " + id + " is down or unreachable; it has " + node.replicas() + " replicas",

@@ -72,10 +72,7 @@ public final class NodeCalls {
     /** The timeout of status requests. A slower node is reported as down. */
     static final Duration POLL_TIMEOUT = Duration.ofSeconds(2);
 
-    /**
-     * The timeout for nodes that already appear down. It is long enough to learn that a node runs release 0.2 or
-     * earlier.
-     */
+    /** The timeout for nodes that already appear down. It is long enough to learn that a node is starting. */
     private static final Duration DOWN_TIMEOUT = Duration.ofMillis(300);
 
     /** The id of a backup's view, and the last key read from it. */

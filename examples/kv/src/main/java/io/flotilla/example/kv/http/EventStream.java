@@ -92,8 +92,7 @@ final class EventStream {
 
     /**
      * Encodes a burst. Its last event has the cursor as its id. Without changes, an EventSource gets a cursor event,
-     * because some ignore an id without data. Other clients get the id alone: the command of release 0.4 takes all data
-     * for a change.
+     * because some ignore an id without data. Other clients get the id alone, so that all their data are changes.
      */
     static Body encode(Watch.Burst burst, boolean isEventSource) {
         Body.Builder text = new Body.Builder();

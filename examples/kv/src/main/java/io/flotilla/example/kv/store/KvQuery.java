@@ -26,7 +26,7 @@ public sealed interface KvQuery {
      */
     @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     record SmallGet(int maxBytes, byte[] key) implements KvQuery {
-        /** Another node responds with a {@link KvPage} of at most one item. Release 0.3 fails the lookup. */
+        /** Another node responds with a {@link KvPage} of at most one item. */
         public byte[] encode() {
             return ByteBuffer.allocate(1 + Integer.BYTES + key.length)
                     .put((byte) 'g')
@@ -47,8 +47,7 @@ public sealed interface KvQuery {
      * @param after exclusive; empty to start at the first key
      * @param before exclusive
      * @param limit the most items, at least 1
-     * @param wantsPosition whether the page must have its position. Release 0.3 ignores this, and cannot read such a
-     *     page
+     * @param wantsPosition whether the page must have its position
      */
     @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     record Scan(byte[] prefix, byte[] after, byte[] before, int limit, boolean wantsPosition) implements KvQuery {
@@ -80,7 +79,6 @@ public sealed interface KvQuery {
 
     /** A scan whose page is empty and has {@code more} set if its items would exceed {@code maxBytes}. */
     record SmallScan(int maxBytes, Scan scan) implements KvQuery {
-        /** Encodes the query. A node of release 0.5 or earlier fails the lookup. */
         public byte[] encode() {
             byte[] whole = scan.encode();
             return ByteBuffer.allocate(Integer.BYTES + whole.length)
@@ -98,7 +96,6 @@ public sealed interface KvQuery {
      * @param maxResultBytes the limit on the encoded items
      */
     record Gets(List<byte[]> keys, int maxResultBytes) implements KvQuery {
-        /** Encodes the query. A node of release 0.3 or earlier fails the lookup. */
         public byte[] encode() {
             int length = 1
                     + Integer.BYTES

@@ -104,7 +104,7 @@ public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot>, Tim
         return GRACE_MS;
     }
 
-    /** A group stays compatible with release 0.3 until its first TTL or transaction. */
+    /** A group needs no time until its first TTL or transaction. */
     @Override
     public boolean startsTimeAutomatically() {
         return false;

@@ -11,8 +11,8 @@ function showHealth(level, text) {
   Object.assign(byId('health'), { className: level, textContent: text });
 }
 
-// Release 0.3 sends a report without a version. Earlier releases, and nodes that are down, send no report.
-const versionOf = node => node.report ? node.report.version ?? '<0.4' : '';
+// A node that is down sends no report.
+const versionOf = node => node.report?.version ?? '';
 
 function nodeRow(node) {
   const drained = node.state === 'draining';

@@ -123,7 +123,6 @@ final class Connection {
             Socket open = connect();
             DataOutputStream out = new DataOutputStream(new BufferedOutputStream(open.getOutputStream(), BUFFER_BYTES));
             DataInputStream in = new DataInputStream(new BufferedInputStream(open.getInputStream(), BUFFER_BYTES));
-            // A node of release 0.2 or earlier refuses this call, and then replies in order.
             writeFrame(out, PIPELINE, 0, new KeyValue.pipeline_args());
             out.flush();
             var unused = readFrame(in);
