@@ -40,18 +40,6 @@
               <outputDirectory>${project.build.directory}/lib</outputDirectory>
             </configuration>
           </execution>
-          <!-- For ReleasedServerTest: release 0.6 runs only on Agrona 2. -->
-          <execution>
-            <id>agrona2</id>
-            <phase>process-test-resources</phase>
-            <goals><goal>copy</goal></goals>
-            <configuration>
-              <artifactItems>
-                <artifactItem><groupId>org.agrona</groupId><artifactId>agrona</artifactId><version>${agrona2.version}</version><destFileName>agrona2.jar</destFileName></artifactItem>
-              </artifactItems>
-              <outputDirectory>${project.build.directory}</outputDirectory>
-            </configuration>
-          </execution>
         </executions>
       </plugin>
     </plugins>

@@ -22,8 +22,6 @@ import java.util.TreeMap;
  *
  * <p>It runs on the server that has the client's connection, before the request reaches a log. One thread serves all
  * clients of a server, so the check must not block. The requests of hosts are never checked.
- *
- * @since 0.7
  */
 @FunctionalInterface
 public interface ClientAccess {

@@ -36,8 +36,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safe; share one client in a process. Callbacks that are chained without an executor run on the configured
  * completion executor, or by default on the client's event loop, where they must not block. Waiting for a future
  * there throws {@link FlotillaException.WouldDeadlock}.
- *
- * @since 0.7
  */
 public final class ClusterClient implements GroupCaller, AutoCloseable {
     private final ClientAssembly client;
@@ -57,7 +55,7 @@ public final class ClusterClient implements GroupCaller, AutoCloseable {
      *
      * @throws FlotillaException.InvalidRequest for a wrong deployment or certificate, or as {@link #open} does
      * @throws FlotillaException.PermissionDenied if the servers accept no clients, or this one has no role
-     * @throws FlotillaException.Unsupported if the servers run release 0.6 or an older one
+     * @throws FlotillaException.Unsupported if the servers have no protocol level in common with this client
      */
     public static ClusterClient connect(ClientConfig config) {
         EngineThreads.requireNonEngineThread("ClusterClient.connect");
@@ -152,8 +150,6 @@ public final class ClusterClient implements GroupCaller, AutoCloseable {
     /**
      * Returns the id of the cluster that this client calls; empty until a server with an id has answered. The client
      * keeps the first id that it learns, follows it through recoveries, and treats all other servers as unreachable.
-     *
-     * @since 0.8
      */
     public Optional<ClusterId> clusterId() {
         return Optional.ofNullable(client.clusterId());
@@ -163,9 +159,7 @@ public final class ClusterClient implements GroupCaller, AutoCloseable {
      * Asks any server for this client's name, as its {@link ClientAccess} sees it. With TLS, that is the name in the
      * certificate of the connection.
      *
-     * @return fails as {@link #call(String, byte[], Duration)} does, and with {@link FlotillaException.Unsupported} if
-     *     that server runs release 0.7
-     * @since 0.8
+     * @return fails as {@link #call(String, byte[], Duration)} does
      */
     public CompletableFuture<String> name(Duration timeout) {
         return client.name(timeout);

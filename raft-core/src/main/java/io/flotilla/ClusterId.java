@@ -10,7 +10,6 @@ import java.util.regex.Pattern;
  * @param base 16 random hexadecimal digits in lower case, which never change
  * @param generation 0 at first; each recovery from quorum loss raises it
  * @param plan 16 hexadecimal digits of the last recovery plan's digest; empty in generation 0
- * @since 0.8
  */
 public record ClusterId(String base, int generation, String plan) {
     private static final String DIGITS = "[0-9a-f]{16}";

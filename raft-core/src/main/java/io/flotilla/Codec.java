@@ -33,11 +33,7 @@ public interface Codec<T> {
         T read(DataInput in) throws IOException;
     }
 
-    /**
-     * Writes an array with its length, for {@link #readBytes}.
-     *
-     * @since 0.8
-     */
+    /** Writes an array with its length, for {@link #readBytes}. */
     static void writeBytes(byte[] bytes, DataOutput out) throws IOException {
         out.writeInt(bytes.length);
         out.write(bytes);
@@ -48,7 +44,6 @@ public interface Codec<T> {
      * the heap.
      *
      * @throws IOException if the length is negative, or the input ends first
-     * @since 0.8
      */
     static byte[] readBytes(DataInput in) throws IOException {
         int length = in.readInt();

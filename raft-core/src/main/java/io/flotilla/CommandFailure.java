@@ -5,6 +5,5 @@ package io.flotilla;
  *
  * @param index the log entry that it had reached
  * @param detail what it threw, and for which key if that is known. This may contain users' data
- * @since 0.8
  */
 public record CommandFailure(long groupId, long index, String detail) {}

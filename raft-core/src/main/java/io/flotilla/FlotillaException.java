@@ -37,8 +37,6 @@ public abstract sealed class FlotillaException extends RuntimeException {
      * A key has run a command with other bytes under this request id. This call has changed nothing. The earlier
      * command stays applied, unless it has a {@link #rejectionCode}. Do not send an applied command again under a new
      * id.
-     *
-     * @since 0.9
      */
     public static final class RequestIdReused extends InvalidRequest {
         private final @Nullable String rejectionCode;
@@ -48,7 +46,6 @@ public abstract sealed class FlotillaException extends RuntimeException {
             this.rejectionCode = null;
         }
 
-        /** @since 0.11 */
         public RequestIdReused(String message, String rejectionCode) {
             super(message);
             this.rejectionCode = rejectionCode;
@@ -56,9 +53,7 @@ public abstract sealed class FlotillaException extends RuntimeException {
 
         /**
          * Returns the code with which an entity has {@linkplain Rejected rejected} the earlier command; empty if that
-         * was applied. It is always empty until all servers run release 0.11.
-         *
-         * @since 0.11
+         * was applied.
          */
         public Optional<String> rejectionCode() {
             return Optional.ofNullable(rejectionCode);
@@ -68,8 +63,6 @@ public abstract sealed class FlotillaException extends RuntimeException {
     /**
      * An entity has refused a call by its own rules. Its handler throws this exception, and the caller gets the code
      * and the message. The call has changed nothing. A repetition under the same request id gets the same rejection.
-     *
-     * @since 0.10
      */
     public static final class Rejected extends FlotillaException {
         private static final Pattern CODE = Pattern.compile("[A-Za-z0-9._-]{1,64}");
@@ -105,8 +98,6 @@ public abstract sealed class FlotillaException extends RuntimeException {
     /**
      * An entity's handler has thrown an unexpected exception, whose stack is in the leader's log. The call has changed
      * nothing, and a repetition runs the handler again.
-     *
-     * @since 0.10
      */
     public static final class CallFailed extends FlotillaException {
         public CallFailed(String message) {
@@ -153,11 +144,7 @@ public abstract sealed class FlotillaException extends RuntimeException {
                     true);
         }
 
-        /**
-         * Creates the error that a server has reported to a client.
-         *
-         * @since 0.7
-         */
+        /** Creates the error that a server has reported to a client. */
         public static UnknownGroup remote(String message) {
             return new UnknownGroup(message);
         }
@@ -341,7 +328,7 @@ public abstract sealed class FlotillaException extends RuntimeException {
         }
     }
 
-    /** A host runs a release without the requested feature. Upgrade the host that the message names. */
+    /** A host lacks the requested service, or its build is too old for the request. The message has the remedy. */
     public static final class Unsupported extends FlotillaException {
         public Unsupported(String message) {
             super(Outcome.NOT_APPLIED, message, null, false);
@@ -387,11 +374,7 @@ public abstract sealed class FlotillaException extends RuntimeException {
         }
     }
 
-    /**
-     * A server's {@link ClientAccess} does not allow the request, or the server accepts no clients.
-     *
-     * @since 0.7
-     */
+    /** A server's {@link ClientAccess} does not allow the request, or the server accepts no clients. */
     public static final class PermissionDenied extends FlotillaException {
         public PermissionDenied(String message) {
             super(Outcome.NOT_APPLIED, message, null, false);

@@ -16,8 +16,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safe, and no method blocks. Arrays are copied before a call returns. A future completes with a value or a
  * {@link FlotillaException}, no later than about 20 ms after its deadline. Timeouts must be positive and are capped at
  * one day. Not meant to be implemented by applications.
- *
- * @since 0.7
  */
 public interface GroupCaller {
     /**
@@ -57,19 +55,13 @@ public interface GroupCaller {
     /** Returns the index from which to {@link #subscribe} to new commands only; see {@link Reads#nextIndex}. */
     CompletableFuture<Long> nextIndex(long groupId, Duration timeout);
 
-    /**
-     * Returns the size in bytes above which this caller refuses every command and query.
-     *
-     * @since 0.8
-     */
+    /** Returns the size in bytes above which this caller refuses every command and query. */
     default int maxMessageBytes() {
         return Limits.MAX_LARGE_MESSAGE_BYTES;
     }
 
     /**
      * Returns the bytes that this caller's requests in flight may hold together; its {@code maxBytesInMemory} setting.
-     *
-     * @since 0.10
      */
     default long maxBytesInMemory() {
         return Long.MAX_VALUE;

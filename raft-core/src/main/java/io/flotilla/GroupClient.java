@@ -68,11 +68,7 @@ public final class GroupClient<C, Q, R> {
         return new GroupClient<>(host, groupId, codec);
     }
 
-    /**
-     * As {@link #of(NodeHost, long, GroupCodec)}, for a host or a {@link ClusterClient}.
-     *
-     * @since 0.7
-     */
+    /** As {@link #of(NodeHost, long, GroupCodec)}, for a host or a {@link ClusterClient}. */
     public static <C, Q, R> GroupClient<C, Q, R> of(GroupCaller caller, long groupId, GroupCodec<C, Q, R> codec) {
         return new GroupClient<>(caller, groupId, codec);
     }

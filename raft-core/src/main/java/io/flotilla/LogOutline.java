@@ -9,7 +9,6 @@ import java.util.List;
  * @param terms where each of its last terms ends, in ascending order. Each history has at most eight
  * @param lastCommandIndex no later entry is a command; 0 if there is none. It is an upper bound if the last command has
  *     been compacted
- * @since 0.9
  */
 public record LogOutline(List<TermEnd> terms, long lastCommandIndex) {
     /**

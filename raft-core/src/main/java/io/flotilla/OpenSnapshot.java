@@ -6,8 +6,6 @@ import java.io.IOException;
 /**
  * An export that is read in place; see {@link Groups#openSnapshot}. Until it is closed, it keeps the files that the
  * replica has replaced meanwhile. Thread safe.
- *
- * @since 0.8
  */
 public interface OpenSnapshot extends Closeable {
     /** Its index and length. */

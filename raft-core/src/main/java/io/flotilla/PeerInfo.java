@@ -1,8 +1,7 @@
 package io.flotilla;
 
 /**
- * The link from a host to one peer. A peer on release 0.4 or older sends no receipts, so only {@code resentBytes} is
- * measured for it, and the other values are 0.
+ * The link from a host to one peer.
  *
  * @param roundTripNs the shortest round trip of the last few seconds, in nanoseconds; 0 until it is measured
  * @param windowBytes how many bytes may be in flight; follows the link's speed

@@ -39,8 +39,6 @@ public record RepairPlan(
     /**
      * Identifies the last repair or restore in this log; 0 for none. Replicas with different values cannot form a
      * quorum together.
-     *
-     * @since 0.8
      */
     public long history() {
         return Repair.historyOf(lastTerm);

@@ -29,8 +29,6 @@ public interface ReplicaResolver {
     /**
      * Whether the application may be about to create this group, as during a cluster's first start. The calls of
      * clients then wait for it, and do not fail with {@link FlotillaException.UnknownGroup}. Must not block.
-     *
-     * @since 0.8
      */
     default boolean expects(long groupId) {
         return false;
@@ -40,8 +38,6 @@ public interface ReplicaResolver {
      * Returns the election timeout in milliseconds that replaces that of every replica when it starts, including
      * recorded ones; 0, the default, replaces none. The replica stores it. It must be more than twice the heartbeat
      * interval.
-     *
-     * @since 0.8
      */
     default int electionTimeoutMs() {
         return 0;
@@ -59,11 +55,7 @@ public interface ReplicaResolver {
      */
     default void deleteState(long groupId, long replicaId) throws Exception {}
 
-    /**
-     * Returns the name of a group in the host's log of leaders and outages; by default its id. It must not block.
-     *
-     * @since 0.9
-     */
+    /** Returns the name of a group in the host's log of leaders and outages; by default its id. It must not block. */
     default String groupName(long groupId) {
         return Long.toString(groupId);
     }

@@ -6,15 +6,12 @@ import org.jspecify.annotations.Nullable;
  * A host that {@link StoppedHost#probe} has found running. Immutable.
  *
  * @param hostId its id
- * @param described whether it has told the other values. A host without a {@link ClusterGuard}, or of a release
- *     before 0.9, does not
+ * @param described whether it has told the other values. A host without a {@link ClusterGuard} does not
  * @param cluster its cluster's id; null if it has none
  * @param hasGroups whether its log store has ever had a replica
- * @param superseded whether it has met a later generation of its cluster, and so serves nothing. Since 0.10; always
- *     false for a host of an earlier release
+ * @param superseded whether it has met a later generation of its cluster, and so serves nothing
  * @param unresponsiveAt its address if that has accepted the connection, but has given no answer in time, as a paused
- *     process does; otherwise empty. Since 0.10
- * @since 0.9
+ *     process does; otherwise empty
  */
 public record RunningPeer(
         String hostId,

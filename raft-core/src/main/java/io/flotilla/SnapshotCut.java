@@ -5,8 +5,6 @@ import java.io.Closeable;
 /**
  * The state of a replica at one moment, from {@link Groups#cutSnapshot}. Until it is closed, it keeps the files that
  * the replica has replaced meanwhile. Thread safe.
- *
- * @since 0.9
  */
 public interface SnapshotCut extends Closeable {
     /**

@@ -9,6 +9,5 @@ package io.flotilla;
  *     refuses commands unless it has a quorum elsewhere; -1 if the host knows no such disk
  * @param unownedBytes the size of the replica directories that no replica owns
  * @param damagedReplicas the number of replicas whose state is known to be damaged
- * @since 0.7
  */
 public record StateInfo(long freeBytes, long reserveBytes, long unownedBytes, int damagedReplicas) {}

@@ -85,8 +85,6 @@ public final class StoppedHost implements AutoCloseable {
      * As {@link #repair(RepairPlan)}, for a recovery to the generation of {@code cluster}. The group then assigns
      * higher replica ids than the repairs of earlier generations did, also those that this host has missed. A host that
      * has deleted a replica refuses all ids up to that replica's.
-     *
-     * @since 0.12
      */
     public void repair(RepairPlan plan, ClusterId cluster) {
         repairs.repair(plan, cluster.generation());
@@ -110,7 +108,6 @@ public final class StoppedHost implements AutoCloseable {
      *
      * @throws FlotillaException.InvalidRequest if the host was rolled back and still shares a group with other hosts.
      *     Its votes cannot be trusted, so {@link #repair} or {@link #discard} each group first
-     * @since 0.7
      */
     public void reenable() {
         reenable(Set.of());
@@ -119,8 +116,6 @@ public final class StoppedHost implements AutoCloseable {
     /**
      * As {@link #reenable()}, but these groups may still have other members. The caller must keep their local replicas
      * from starting, with {@link ClusterGuard#mayStart}, until it has deleted or repaired them.
-     *
-     * @since 0.9
      */
     public void reenable(Set<Long> keptStopped) {
         repairs.reenable(keptStopped);
@@ -129,8 +124,6 @@ public final class StoppedHost implements AutoCloseable {
     /**
      * Forgets how far the log stores of these peers had got, so that this host no longer disables them as rolled back.
      * That is safe only if each of their replicas is repaired or deleted before it runs again.
-     *
-     * @since 0.9
      */
     public void acceptRollbackOf(Collection<String> hostIds) {
         records.forgetPositions(hostIds);
@@ -157,7 +150,6 @@ public final class StoppedHost implements AutoCloseable {
      * Reads a whole export, and checks it as {@link #importSnapshot} does.
      *
      * @throws FlotillaException.BadSnapshot if it is corrupt, truncated, not a snapshot, or from a newer release
-     * @since 0.8
      */
     public static SnapshotInfo verifySnapshot(Path file) {
         return OfflineImport.verify(file);
@@ -168,7 +160,6 @@ public final class StoppedHost implements AutoCloseable {
      * has a directory {@code imports}, on-disk states wait there for their first start, and not on the log's disk.
      *
      * @throws FlotillaException.SnapshotFailed with the missing space
-     * @since 0.8
      */
     public void requireRoomFor(Collection<Path> files) {
         imports.requireRoom(files);
@@ -233,7 +224,6 @@ public final class StoppedHost implements AutoCloseable {
      * initial members are ignored.
      *
      * @throws FlotillaException.UnknownGroup if this host has no replica of one of the groups
-     * @since 0.8
      */
     public void configure(Collection<GroupConfig> replicas) {
         records.configure(replicas);
@@ -242,18 +232,12 @@ public final class StoppedHost implements AutoCloseable {
     /**
      * Records that these groups were destroyed, so that a restored cluster cannot use their ids again. Call it before
      * the first start. Skips each group of which this host has or had a replica.
-     *
-     * @since 0.8
      */
     public void markDestroyed(Collection<Long> groupIds) {
         records.markDestroyed(groupIds);
     }
 
-    /**
-     * Returns the groups that this host has recorded as destroyed, in ascending order.
-     *
-     * @since 0.10
-     */
+    /** Returns the groups that this host has recorded as destroyed, in ascending order. */
     public List<Long> destroyedGroups() {
         return records.destroyedGroups();
     }
@@ -263,7 +247,6 @@ public final class StoppedHost implements AutoCloseable {
      * their data until they are deleted. The host reports the destruction to its peers and to the group registry.
      *
      * @throws FlotillaException.UnknownGroup if this host has no replica of one of the groups
-     * @since 0.10
      */
     public void abandon(Collection<Long> groupIds) {
         records.abandon(groupIds);
@@ -272,8 +255,6 @@ public final class StoppedHost implements AutoCloseable {
     /**
      * Forgets that these groups were destroyed, so that this host no longer destroys their replicas on other hosts, and
      * can join them under a new replica id. Use it only if the history that has destroyed them is given up.
-     *
-     * @since 0.10
      */
     public void forgetDestruction(Collection<Long> groupIds) {
         records.forgetDestruction(groupIds);
@@ -282,8 +263,6 @@ public final class StoppedHost implements AutoCloseable {
     /**
      * Forgets all tombstones of these groups, so that their ids can be used again. Use it only if the history that has
      * created them is given up, and none of their replicas can run again.
-     *
-     * @since 0.10
      */
     public void forgetGroups(Collection<Long> groupIds) {
         records.forgetGroups(groupIds);
@@ -293,26 +272,17 @@ public final class StoppedHost implements AutoCloseable {
      * Returns the {@linkplain Groups#uid uid} of a group.
      *
      * @throws FlotillaException.UnknownGroup if this host has no replica of the group
-     * @since 0.8
      */
     public long groupUid(long groupId) {
         return records.groupUid(groupId);
     }
 
-    /**
-     * Returns the random id of the log store, by which memberships name it.
-     *
-     * @since 0.8
-     */
+    /** Returns the random id of the log store, by which memberships name it. */
     public long storeIncarnation() {
         return records.storeIncarnation();
     }
 
-    /**
-     * Whether a peer has disabled this host; see {@link #reenable}.
-     *
-     * @since 0.8
-     */
+    /** Whether a peer has disabled this host; see {@link #reenable}. */
     public boolean isDisabled() {
         return records.isDisabled();
     }
@@ -322,7 +292,6 @@ public final class StoppedHost implements AutoCloseable {
      * start; empty if none of these is recorded.
      *
      * @throws FlotillaException.UnknownGroup if this host has no replica of the group
-     * @since 0.8
      */
     public Optional<String> failure(long groupId) {
         return records.failure(groupId);
@@ -333,7 +302,6 @@ public final class StoppedHost implements AutoCloseable {
      * last start. A damaged state does not keep it from voting.
      *
      * @throws FlotillaException.UnknownGroup if this host has no replica of the group
-     * @since 0.9
      */
     public boolean canRun(long groupId) {
         return records.canRun(groupId);
@@ -344,7 +312,6 @@ public final class StoppedHost implements AutoCloseable {
      *
      * @throws FlotillaException.UnknownGroup if this host has no replica of the group
      * @throws FlotillaException.BadDirectory if the log is damaged or missing
-     * @since 0.9
      */
     public LogOutline outline(long groupId) {
         return logs.outline(groupId);
@@ -356,7 +323,6 @@ public final class StoppedHost implements AutoCloseable {
      *
      * @throws FlotillaException.UnknownGroup if this host has no such replica
      * @throws FlotillaException.BadDirectory if its log or snapshot is damaged
-     * @since 0.9
      */
     public SortedMap<Long, GroupState> registeredGroups() {
         return logs.registeredGroups();
@@ -364,8 +330,6 @@ public final class StoppedHost implements AutoCloseable {
 
     /**
      * Returns the ids of the hosts in the last placement configuration that this host has known, in ascending order.
-     *
-     * @since 0.9
      */
     public List<String> placedHosts() {
         return List.copyOf(PeerProbe.placedHosts(host).keySet());
@@ -378,7 +342,6 @@ public final class StoppedHost implements AutoCloseable {
      *
      * @param timeout the longest wait for all peers together
      * @throws FlotillaException.InvalidRequest if the transport cannot start, for example without its certificate
-     * @since 0.9
      */
     public List<RunningPeer> probe(Collection<String> hostIds, Duration timeout) {
         return new PeerProbe(host)
@@ -390,8 +353,6 @@ public final class StoppedHost implements AutoCloseable {
     /**
      * As {@link #probe(Collection, Duration)}, for every peer of which this host knows an address. It also lists the
      * peers that are {@linkplain RunningPeer#unresponsiveAt unresponsive}.
-     *
-     * @since 0.10
      */
     public List<RunningPeer> probe(Duration timeout) {
         return new PeerProbe(host).run(any -> true, timeout);

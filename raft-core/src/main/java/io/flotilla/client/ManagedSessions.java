@@ -11,9 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread safe, and no method blocks. Payloads are copied before a call returns, and have at most {@value
  * io.flotilla.config.Limits#MAX_SESSION_PAYLOAD_BYTES} bytes, or the host's {@code maxMessageBytes} if that is more.
- * Each timeout includes the opening of a session. If that
- * fails, the outcome is {@code NOT_APPLIED}; while a member runs a release before 0.3, the error is
- * {@link io.flotilla.FlotillaException.Unsupported}.
+ * Each timeout includes the opening of a session. If that fails, the outcome is {@code NOT_APPLIED}.
  */
 public interface ManagedSessions {
     /**
@@ -35,8 +33,6 @@ public interface ManagedSessions {
      * leaderTimeout}, it retries only a command that may have been applied. Any other fails with the outcome {@code
      * NOT_APPLIED} when its current attempt ends. A command that waits for the session's window waits on while the
      * window moves. The default implementation ignores {@code leaderTimeout}.
-     *
-     * @since 0.8
      */
     default CompletableFuture<ProposalResult> propose(
             long groupId, byte[] payload, Duration timeout, Duration leaderTimeout) {
@@ -47,8 +43,6 @@ public interface ManagedSessions {
      * Returns a view of these sessions whose {@code propose} may use half of the reserve of a nearly full state disk.
      * Use it for commands that finish work that was accepted earlier. It has no effect on a client, on prepared
      * commands, and on a forwarded command above {@value io.flotilla.config.Limits#MAX_SESSION_PAYLOAD_BYTES} bytes.
-     *
-     * @since 0.9
      */
     default ManagedSessions usingReserve() {
         return this;

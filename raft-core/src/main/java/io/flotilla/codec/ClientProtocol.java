@@ -48,8 +48,8 @@ public final class ClientProtocol {
      */
     public static byte[] handshake(String deployment, String name, long features, @Nullable ClusterId cluster) {
         return HandshakeCodec.encode(new Handshake(
-                Handshake.PROTOCOL_VERSION,
-                Handshake.PROTOCOL_VERSION,
+                Handshake.MIN_LEVEL,
+                Handshake.LEVEL,
                 deployment,
                 name,
                 0,

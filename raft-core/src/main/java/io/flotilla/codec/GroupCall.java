@@ -30,7 +30,7 @@ public sealed interface GroupCall<R extends @Nullable Object> {
     record Transfer(long replicaId, String hostId) implements GroupCall<@Nullable Void> {
         /**
          * A special {@code replicaId}, used with a {@code hostId}: the leader refuses the transfer unless the target is
-         * responsive. Older releases ignore this condition.
+         * responsive.
          */
         public static final long IF_RESPONSIVE = -1;
     }

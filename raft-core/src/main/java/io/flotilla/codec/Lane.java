@@ -6,7 +6,7 @@ public enum Lane {
     MESSAGES(0),
     /** Reserved for snapshot chunks, and not used yet. */
     SNAPSHOTS(1),
-    /** The requests of a client, and the responses to them. Releases up to 0.6 refuse it. */
+    /** The requests of a client, and the responses to them. */
     CLIENT(2);
 
     private final int code;

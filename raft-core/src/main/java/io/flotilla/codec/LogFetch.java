@@ -28,7 +28,7 @@ public record LogFetch(long groupId, long fromIndex, int waitMs, int maxBytes) {
 
     /**
      * The highest {@code nextBytes}. It announces a command that does not fit in a frame. A subscriber then fetches
-     * with {@link #LARGE_BYTES}; one of release 0.5 fetches with this value, and is refused.
+     * with {@link #LARGE_BYTES}.
      */
     public static final int LARGE_IS_NEXT = 2 << 20;
 

@@ -14,8 +14,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * The immutable configuration of a {@link io.flotilla.ClusterClient}. Create it with {@link #builder}, whose methods
  * describe the settings.
- *
- * @since 0.7
  */
 public final class ClientConfig {
     private final String deployment;

@@ -24,8 +24,7 @@ public final class Limits {
 
     /**
      * The largest session command in bytes that fits in one entry. Leaves room for a header, such as a condition,
-     * around the largest plain payload. Hosts of release 0.3 replicate and apply such commands, but cannot be asked to
-     * propose more than {@link #MAX_PAYLOAD_BYTES}.
+     * around the largest plain payload.
      */
     public static final int MAX_SESSION_PAYLOAD_BYTES = MAX_PAYLOAD_BYTES + 64;
 

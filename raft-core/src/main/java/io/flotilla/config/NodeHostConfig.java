@@ -60,11 +60,7 @@ public final class NodeHostConfig {
         return values.directory;
     }
 
-    /**
-     * The absolute path from {@link Builder#stateDirectory}; null if it was not set.
-     *
-     * @since 0.7
-     */
+    /** The absolute path from {@link Builder#stateDirectory}; null if it was not set. */
     public @Nullable Path stateDirectory() {
         return values.stateDirectory;
     }
@@ -238,29 +234,17 @@ public final class NodeHostConfig {
         return values.completionExecutor;
     }
 
-    /**
-     * The value of {@link Builder#clients}; null if this host refuses clients.
-     *
-     * @since 0.7
-     */
+    /** The value of {@link Builder#clients}; null if this host refuses clients. */
     public @Nullable ClientAccess clients() {
         return values.clients;
     }
 
-    /**
-     * The value of {@link Builder#maxClients}.
-     *
-     * @since 0.7
-     */
+    /** The value of {@link Builder#maxClients}. */
     public int maxClients() {
         return values.maxClients;
     }
 
-    /**
-     * The value of {@link Builder#clusterGuard}; null if it is not set.
-     *
-     * @since 0.8
-     */
+    /** The value of {@link Builder#clusterGuard}; null if it is not set. */
     public @Nullable ClusterGuard clusterGuard() {
         return values.clusterGuard;
     }
@@ -344,8 +328,6 @@ public final class NodeHostConfig {
          * their root. It need not exist yet. The host warns of low space on its disk, then takes no new replicas from
          * placement, and reports directories in it that no replica owns. Without this setting, it knows only the roots
          * of the directory state machines that it has.
-         *
-         * @since 0.7
          */
         public Builder stateDirectory(Path path) {
             stateDirectory =
@@ -476,8 +458,6 @@ public final class NodeHostConfig {
         /**
          * Accepts the connections of {@link io.flotilla.ClusterClient}s on the listen address, and checks each of their
          * requests with {@code access}. By default, and with null, clients are refused. Give all hosts the same rules.
-         *
-         * @since 0.7
          */
         public Builder clients(@Nullable ClientAccess access) {
             clients = access;
@@ -489,7 +469,6 @@ public final class NodeHostConfig {
          * descriptor. The default is 4,096.
          *
          * @throws FlotillaException.InvalidRequest unless it is at least 1
-         * @since 0.7
          */
         public Builder maxClients(int connections) {
             if (connections < 1) {
@@ -502,8 +481,6 @@ public final class NodeHostConfig {
         /**
          * Gives the host a cluster id, and a check of its peers' ids. Without a guard, which is the default, it accepts
          * every peer of its deployment.
-         *
-         * @since 0.8
          */
         public Builder clusterGuard(ClusterGuard guard) {
             clusterGuard = Objects.requireNonNull(guard, "guard");

@@ -4,8 +4,7 @@ package io.flotilla.model;
  * The replicated state of a group's optional features. It is part of the {@link Membership}, so it changes through
  * membership entries and is included in snapshots.
  *
- * @param supported the feature bits that every member supports. They are recorded when the group first uses one of
- *     them; from then on a host without them cannot join
+ * @param supported the recorded feature bits. Some are recorded only when the group first uses their feature
  * @param leaseMs the duration of the leader lease in milliseconds; 0 if lease reads are off
  * @param destroyed whether this is the group's last membership: once it is committed, all replicas are deleted
  * @param compression how the leader compresses new entries
@@ -38,23 +37,13 @@ public record GroupFeatures(
     /**
      * Feature bit: the state format 3 of the shards. It is recorded only for groups that use it. Earlier releases
      * cannot read such a membership, so a member that is rolled back stops before it applies a later entry.
-     *
-     * @since 0.9
      */
     public static final long SHARD_MESSAGES = 1L << 26;
 
-    /**
-     * Feature bit: the state format 4 of the shards. It works as {@link #SHARD_MESSAGES} does.
-     *
-     * @since 0.10
-     */
+    /** Feature bit: the state format 4 of the shards. It works as {@link #SHARD_MESSAGES} does. */
     public static final long SHARD_FORMAT_4 = 1L << 27;
 
-    /**
-     * Feature bit: the state format 5 of the shards. It works as {@link #SHARD_MESSAGES} does.
-     *
-     * @since 0.11
-     */
+    /** Feature bit: the state format 5 of the shards. It works as {@link #SHARD_MESSAGES} does. */
     public static final long SHARD_FORMAT_5 = 1L << 63;
 
     /** The longest lease. An election can be delayed by this long. */
@@ -103,7 +92,7 @@ public record GroupFeatures(
                 | SHARD_FORMAT_5;
     }
 
-    /** Returns whether every member is recorded to support all of {@code bits}. */
+    /** Returns whether all of {@code bits} are recorded. */
     public boolean supports(long bits) {
         return (supported & bits) == bits;
     }

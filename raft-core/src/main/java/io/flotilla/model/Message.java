@@ -243,7 +243,7 @@ public sealed interface Message {
         /** The lag of a replica that is stuck, or has yet to apply entries of unknown age. */
         public static final long UNKNOWN = 1L << 62;
 
-        /** A bit that a member with a damaged state adds to a known lag. Releases before 0.7 see a very long lag. */
+        /** A bit that a member with a damaged state adds to a known lag. */
         public static final long DAMAGED = 1L << 61;
 
         @Override

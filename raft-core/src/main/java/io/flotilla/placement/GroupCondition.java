@@ -9,8 +9,6 @@ import java.util.function.Predicate;
 
 /**
  * What can be wrong with a group in a {@link ClusterView}, the most severe first. A status page adds its own remedies.
- *
- * @since 0.7
  */
 public enum GroupCondition {
     /** A majority of the voters is up with its data, but none has reported that it leads. */

@@ -6,8 +6,6 @@ import java.util.function.Predicate;
 /**
  * Describes replica moves for operators, from a {@link ClusterView}: whether they are in progress, and what blocks
  * them. The texts may change.
- *
- * @since 0.7
  */
 public final class MoveProgress {
     /** The obstacle while {@link #isPaused} holds. */

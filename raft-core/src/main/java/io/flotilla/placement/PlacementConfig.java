@@ -29,8 +29,8 @@ import java.util.TreeSet;
  * @param registry whether the metadata group records all groups, which {@link io.flotilla.Groups#create(long,
  *     Duration)} needs. Placement then manages every group, whatever {@code firstGroup} and {@code groups} say. Once
  *     stored, it stays on
- * @param systemGroups the groups that the cluster itself depends on, which {@linkplain #replicasOf get more voters}
- *     and are not load. Name them only when all hosts run release 0.8, because an older one undoes that
+ * @param systemGroups the groups that the cluster itself depends on, which {@linkplain #replicasOf get more voters} and
+ *     are not load
  */
 public record PlacementConfig(
         long version,
@@ -161,8 +161,6 @@ public record PlacementConfig(
     /**
      * Returns the number of voters that a managed group, or the metadata group, should have. A system group has at
      * least {@code replicas}: three if there are that many hosts, and five if no zone then holds three of them.
-     *
-     * @since 0.7
      */
     public int replicasOf(long groupId) {
         List<String> pin = pins.get(groupId);
@@ -176,20 +174,12 @@ public record PlacementConfig(
         return groupId == Placement.METADATA_GROUP ? Math.min(stayingHosts(), wanted >= 5 ? 5 : 3) : wanted;
     }
 
-    /**
-     * Returns whether the replicas and the leader of a group count when placement balances the hosts.
-     *
-     * @since 0.8
-     */
+    /** Returns whether the replicas and the leader of a group count when placement balances the hosts. */
     public boolean countsAsLoad(long groupId) {
         return manages(groupId) && !systemGroups.contains(groupId);
     }
 
-    /**
-     * Returns a copy with the given {@code systemGroups}.
-     *
-     * @since 0.8
-     */
+    /** Returns a copy with the given {@code systemGroups}. */
     public PlacementConfig withSystemGroups(Collection<Long> value) {
         return new PlacementConfig(
                 version, firstGroup, groups, replicas, hosts, pins, balancing, registry, new TreeSet<>(value));

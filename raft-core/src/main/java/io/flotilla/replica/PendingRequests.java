@@ -349,7 +349,7 @@ final class PendingRequests {
                 services.fail(timer, new FlotillaException.Busy("the timer entry is postponed"));
             }
             if (mayHaveLargeCommands) {
-                if (!LargeCommandGate.admit(raft, proposals.waiting(), services.peers(), services, nowNs)) {
+                if (!LargeCommandGate.admit(raft, proposals.waiting(), services, nowNs)) {
                     return;
                 }
                 mayHaveLargeCommands = false; // the feature is recorded in this log, or no proposal needs it

@@ -2,11 +2,7 @@ package io.flotilla.spi;
 
 import org.jspecify.annotations.Nullable;
 
-/**
- * Takes over the connections of clients from a host's transport.
- *
- * @since 0.7
- */
+/** Takes over the connections of clients from a host's transport. */
 @FunctionalInterface
 public interface ClientAcceptor {
     /**

@@ -5,8 +5,6 @@ import org.agrona.DirectBuffer;
 /**
  * Either end of a connection between a client and a server. It carries frames in both directions, in order. Handshakes,
  * keepalives and timeouts are its user's job. Thread safe; no method blocks or calls the listener.
- *
- * @since 0.7
  */
 public interface ClientChannel {
     /** Sends a frame, whether or not the channel {@link #isWritable}. Copies the bytes. Ignored once it is closed. */

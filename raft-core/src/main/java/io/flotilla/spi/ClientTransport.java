@@ -3,11 +3,7 @@ package io.flotilla.spi;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Dials servers for a client. It does not listen. Thread safe.
- *
- * @since 0.7
- */
+/** Dials servers for a client. It does not listen. Thread safe. */
 public interface ClientTransport extends AutoCloseable {
     /** The events of a dialled connection. */
     interface DialListener extends ClientChannel.Listener {
@@ -23,7 +19,6 @@ public interface ClientTransport extends AutoCloseable {
          * dials the others.
          *
          * @param others all addresses but the first, in a form that {@link ClientTransport#dial} accepts
-         * @since 0.8
          */
         default void onOtherAddresses(List<String> others) {}
     }

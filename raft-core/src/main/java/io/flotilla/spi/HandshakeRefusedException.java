@@ -11,11 +11,7 @@ public final class HandshakeRefusedException extends Exception {
         STORE_INCARNATION(5),
         CERTIFICATE(6),
         LIMITS(7),
-        /**
-         * The server accepts no clients, or not this one.
-         *
-         * @since 0.7
-         */
+        /** The server accepts no clients, or not this one. */
         ACCESS(8);
 
         private final int code;

@@ -25,7 +25,6 @@ public interface Transport extends AutoCloseable {
      * Called at most once, after {@link #start}.
      *
      * @return false if this transport cannot carry clients, which is the default
-     * @since 0.7
      */
     default boolean acceptClients(ClientAcceptor acceptor) {
         return false;
@@ -101,8 +100,6 @@ public interface Transport extends AutoCloseable {
     /**
      * Returns when this host's certificate chain or its CA expires, whichever is first; empty unless TLS uses PEM
      * files. Thread safe; does not block.
-     *
-     * @since 0.8
      */
     default Optional<Instant> certificateExpiry() {
         return Optional.empty();
@@ -129,11 +126,7 @@ public interface Transport extends AutoCloseable {
      * @param lastProblem the reason why the host is not connected; empty while it is connected
      */
     record ConnectionInfo(boolean connected, long framesSent, long framesDropped, String lastProblem) {
-        /**
-         * The {@code lastProblem} until the first attempt to connect has ended.
-         *
-         * @since 0.7
-         */
+        /** The {@code lastProblem} until the first attempt to connect has ended. */
         public static final String NOT_DIALLED = "not dialled yet";
     }
 }

@@ -18,7 +18,6 @@ public interface TransportFactory {
      *
      * @param deployment the deployment name, which the certificates of the client and the servers must carry
      * @throws TransportException if settings conflict or files are unusable. The default always throws it
-     * @since 0.7
      */
     default ClientTransport createClient(String deployment, Clock clock) throws TransportException {
         throw new TransportException(

@@ -47,8 +47,6 @@ public interface TransportListener {
     /**
      * A dialled host has answered with HANDSHAKE_REFUSED. Called before {@link #onUnreachable}, and with TLS only if
      * that host has presented its own certificate.
-     *
-     * @since 0.9
      */
     default void onRefused(String hostId, HandshakeRefusedException.Reason reason, String text) {}
 
@@ -56,8 +54,6 @@ public interface TransportListener {
      * The address of a dialled host has accepted the connection, but has sent no handshake before the handshake timeout
      * or the transport's shutdown, as a paused process does. Called before {@link #onUnreachable}, or before {@link
      * Transport#close} returns.
-     *
-     * @since 0.10
      */
     default void onUnanswered(String hostId) {}
 

@@ -355,13 +355,12 @@ class FeatureFormatsTest {
                         RecordKeys.featuresKey("b")))
                 .containsExactly("settings/7", "sessions/7", "destroyed/7", "cleanup/7", "features/b");
         assertThat(List.of(
-                        Handshake.EXPECTED_MEMBERSHIP,
-                        Handshake.CALLS,
+                        Handshake.EXPECTED_BY_012,
                         GroupFeatures.SESSIONS,
                         GroupFeatures.LEASES,
                         GroupFeatures.WITNESSES,
                         GroupFeatures.DESTROY))
-                .containsExactly(16L, 32L, 256L, 512L, 1024L, 2048L);
+                .containsExactly(0x313b10b5L, 256L, 512L, 1024L, 2048L);
         assertThat(List.of(Limits.MAX_SESSIONS, Limits.SESSION_WINDOW)).containsExactly(4096, 1024);
     }
 

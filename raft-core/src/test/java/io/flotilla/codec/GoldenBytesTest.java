@@ -7,7 +7,6 @@ import io.flotilla.model.EntryBlockBuilder;
 import io.flotilla.model.EntryKind;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
-import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.Message;
@@ -119,14 +118,6 @@ class GoldenBytesTest {
         writer.add(new HostMessage.LeaderLookup(GROUP));
         writer.add(new HostMessage.LeaderLookupResponse(GROUP, UID, "host-a"));
         all.put("host messages GroupWanted, GroupAt", Frames.finish(writer));
-        writer.begin(FrameType.REQUEST);
-        writer.add(new HostRequest.Reconfigure(
-                0,
-                GROUP,
-                UID,
-                0,
-                new TreeMap<>(Map.of("host-a", MemberSpec.voter("a:1"), "host-b", MemberSpec.learner("")))));
-        all.put("request Reconfigure", Frames.finish(writer));
         writer.begin(FrameType.REQUEST);
         writer.add(new HostRequest.SnapshotChunk(1, GROUP, UID, 1000, 2, 3, 4, 5));
         all.put("request SnapshotPart", Frames.finish(writer));

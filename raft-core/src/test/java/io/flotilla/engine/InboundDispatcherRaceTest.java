@@ -102,8 +102,17 @@ class InboundDispatcherRaceTest {
                 System::nanoTime,
                 new SeededRandom(3),
                 GroupEvents.NONE);
-        byte[] hello = HandshakeCodec.encode(
-                new Handshake(1, 1, "sim", "h2", 5, 1, Lane.MESSAGES, Limits.MAX_FRAME_BYTES, 0, "h1"));
+        byte[] hello = HandshakeCodec.encode(new Handshake(
+                Handshake.MIN_LEVEL,
+                Handshake.LEVEL,
+                "sim",
+                "h2",
+                5,
+                1,
+                Lane.MESSAGES,
+                Limits.MAX_FRAME_BYTES,
+                0,
+                "h1"));
         String from = transport.listener().accept(new UnsafeBuffer(hello), 0, hello.length, null, null);
         await().atMost(Duration.ofSeconds(30))
                 .until(() -> engine.network().incarnations().isPinned("h2"));

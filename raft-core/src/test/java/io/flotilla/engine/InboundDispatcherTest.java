@@ -15,6 +15,7 @@ import io.flotilla.config.NodeHostConfig;
 import io.flotilla.engine.identity.AddressBook;
 import io.flotilla.engine.identity.RefusedHosts;
 import io.flotilla.engine.worker.GroupEvents;
+import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.StorePoint;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
@@ -93,15 +94,25 @@ class InboundDispatcherTest {
         }
     }
 
-    private static Handshake of(int version, String deployment, String hostId, long store, int maxFrameBytes) {
-        return new Handshake(version, version, deployment, hostId, store, 1, Lane.MESSAGES, maxFrameBytes, 0, "h1");
+    private static Handshake of(String deployment, String hostId, long store, int maxFrameBytes) {
+        return new Handshake(
+                Handshake.MIN_LEVEL,
+                Handshake.LEVEL,
+                deployment,
+                hostId,
+                store,
+                1,
+                Lane.MESSAGES,
+                maxFrameBytes,
+                0,
+                "h1");
     }
 
     private static Handshake at(String address, String deployment) {
         int max = Limits.MAX_FRAME_BYTES;
         return new Handshake(
-                1,
-                1,
+                Handshake.MIN_LEVEL,
+                Handshake.LEVEL,
                 deployment,
                 "h2",
                 5,
@@ -118,7 +129,17 @@ class InboundDispatcherTest {
     }
 
     private static Handshake calling(String hostId, String target) {
-        return new Handshake(1, 1, "sim", hostId, 5, 1, Lane.MESSAGES, Limits.MAX_FRAME_BYTES, 0, target);
+        return new Handshake(
+                Handshake.MIN_LEVEL,
+                Handshake.LEVEL,
+                "sim",
+                hostId,
+                5,
+                1,
+                Lane.MESSAGES,
+                Limits.MAX_FRAME_BYTES,
+                0,
+                target);
     }
 
     private String accept(Handshake handshake, @Nullable String called, @Nullable String certified)
@@ -138,22 +159,46 @@ class InboundDispatcherTest {
     @Test
     void mismatchedHandshakeIsRefused() throws HandshakeRefusedException {
         int max = Limits.MAX_FRAME_BYTES;
-        assertRefused(of(2, "sim", "h2", 5, max), null, null, Reason.VERSION);
-        assertRefused(of(1, "other", "h2", 5, max), null, null, Reason.DEPLOYMENT);
-        assertRefused(of(1, "sim", "h2", 5, max), "h3", null, Reason.HOST);
-        assertRefused(of(1, "sim", "h2", 5, max), null, "h3", Reason.CERTIFICATE);
-        assertRefused(of(1, "sim", "h2", 5, max - 1), null, null, Reason.LIMITS);
-        assertThat(accept(of(1, "sim", "h2", 5, max), "h2", "h2")).isEqualTo("h2");
-        assertRefused(of(1, "sim", "h2", 6, max), "h2", "h2", Reason.STORE_INCARNATION);
+        assertRefused(of("other", "h2", 5, max), null, null, Reason.DEPLOYMENT);
+        assertRefused(of("sim", "h2", 5, max), "h3", null, Reason.HOST);
+        assertRefused(of("sim", "h2", 5, max), null, "h3", Reason.CERTIFICATE);
+        assertRefused(of("sim", "h2", 5, max - 1), null, null, Reason.LIMITS);
+        assertThat(accept(of("sim", "h2", 5, max), "h2", "h2")).isEqualTo("h2");
+        assertRefused(of("sim", "h2", 6, max), "h2", "h2", Reason.STORE_INCARNATION);
+    }
+
+    @Test
+    void peerWithALevelInCommonIsAccepted() throws HandshakeRefusedException {
+        assertThat(accept(withLevels(1, 1, GroupFeatures.known()), null, null))
+                .as("release 0.12")
+                .isEqualTo("h2");
+        assertThat(accept(withLevels(2, 3, 0), null, null))
+                .as("the next release")
+                .isEqualTo("h2");
+        assertRefused(withLevels(3, 4, GroupFeatures.known()), null, null, Reason.VERSION);
+    }
+
+    @Test
+    void peerOfRelease010IsRefusedWithTheRemedy() {
+        Handshake old = withLevels(1, 1, GroupFeatures.known() & ~GroupFeatures.SHARD_FORMAT_5);
+
+        assertRefused(old, "h2", null, Reason.VERSION);
+        assertThatThrownBy(() -> accept(old, null, null))
+                .hasMessageContainingAll(
+                        "host h2 runs release 0.10 or older", "stop all hosts", "one release at a time");
+    }
+
+    private static Handshake withLevels(int min, int max, long features) {
+        return new Handshake(min, max, "sim", "h2", 5, 1, Lane.MESSAGES, Limits.MAX_FRAME_BYTES, features, "h1");
     }
 
     /** A host that has lost its disk looks for this text in the refusals of peers of any release; see WIRE.md. */
     @Test
     void refusalOfAWipedHostKeepsItsWirePrefix() throws HandshakeRefusedException {
         String released = "host h2 has store incarnation ab0, but ";
-        accept(of(1, "sim", "h2", 5, Limits.MAX_FRAME_BYTES), null, null);
+        accept(of("sim", "h2", 5, Limits.MAX_FRAME_BYTES), null, null);
 
-        assertThatThrownBy(() -> accept(of(1, "sim", "h2", 0xab0, Limits.MAX_FRAME_BYTES), null, null))
+        assertThatThrownBy(() -> accept(of("sim", "h2", 0xab0, Limits.MAX_FRAME_BYTES), null, null))
                 .hasMessageStartingWith(released);
         assertThat(RefusedHosts.describeNewStore("h2", 0xab0)).isEqualTo(released);
     }
@@ -161,14 +206,14 @@ class InboundDispatcherTest {
     @Test
     void refusalIsReportedUntilTheHostReturnsWithItsOriginalStore() throws HandshakeRefusedException {
         int max = Limits.MAX_FRAME_BYTES;
-        accept(of(1, "sim", "h2", 5, max), null, null);
-        assertRefused(of(1, "sim", "h2", 6, max), null, null, Reason.STORE_INCARNATION);
-        accept(of(1, "sim", "h3", 7, max), null, null);
+        accept(of("sim", "h2", 5, max), null, null);
+        assertRefused(of("sim", "h2", 6, max), null, null, Reason.STORE_INCARNATION);
+        accept(of("sim", "h3", 7, max), null, null);
         assertThat(engine.network().incarnations().refused().messages())
                 .singleElement()
                 .asString()
                 .contains("host h2 is refused");
-        accept(of(1, "sim", "h2", 5, max), null, null);
+        accept(of("sim", "h2", 5, max), null, null);
         assertThat(engine.network().incarnations().refused().messages()).isEmpty();
     }
 
@@ -190,7 +235,7 @@ class InboundDispatcherTest {
                 .contains("new", "client0", "client10")
                 .doesNotContain("client9");
         assertThat(engine.network().links().hosts()).doesNotContain("client9");
-        assertRefused(of(1, "sim", "client9", 6, Limits.MAX_FRAME_BYTES), null, null, Reason.STORE_INCARNATION);
+        assertRefused(of("sim", "client9", 6, Limits.MAX_FRAME_BYTES), null, null, Reason.STORE_INCARNATION);
     }
 
     @Test
@@ -216,7 +261,7 @@ class InboundDispatcherTest {
 
     @Test
     void framesAreDroppedUntilThePeersIncarnationIsDurable() throws Exception {
-        accept(of(1, "sim", "h2", 5, Limits.MAX_FRAME_BYTES), null, null);
+        accept(of("sim", "h2", 5, Limits.MAX_FRAME_BYTES), null, null);
         byte[] frame = TestFrames.frame(FrameType.CONTROL, new byte[0]);
         transport.listener().onFrame("h2", new UnsafeBuffer(frame), 0, frame.length);
         byte[] request = TestFrames.frame(FrameType.REQUEST, new byte[0]);

@@ -34,7 +34,7 @@ class RequestRouterTest {
 
     RequestRouterTest() throws Exception {
         assertThat(proposal.acquirePermit(new ProposalLimit(1 << 20, memory))).isTrue();
-        parts.context.links().onHandshake("h2", true);
+        parts.context.links().onHandshake("h2");
         requestId = forward(proposal);
     }
 

@@ -129,15 +129,12 @@ public final class Fleet {
     }
 
     /** As {@link #ready}, for hundreds of groups, and with the network and disks of {@link Shape#plain}. */
-    public static Fleet manyGroups(int groupCount, InternalLimits limits, String... olderHosts) {
-        return manyGroups(groupCount, EngineConfig.DEFAULT, limits, olderHosts);
+    public static Fleet manyGroups(int groupCount, InternalLimits limits) {
+        return manyGroups(groupCount, EngineConfig.DEFAULT, limits);
     }
 
-    public static Fleet manyGroups(int groupCount, EngineConfig engine, InternalLimits limits, String... olderHosts) {
+    public static Fleet manyGroups(int groupCount, EngineConfig engine, InternalLimits limits) {
         Fleet fleet = on(new Stage(Shape.plain().with(Setting.HOSTS, 3), 7, engine, limits), groupCount);
-        for (String host : olderHosts) {
-            fleet.stage.setOlderLiveness(host, true);
-        }
         fleet.startAll();
         fleet.poll(
                 () -> HOSTS.stream()
@@ -194,7 +191,6 @@ public final class Fleet {
                 logBlocks,
                 maxLogBytes,
                 PRODUCTION.laggingLogBytes(),
-                true,
                 PRODUCTION.maxResultBytes(),
                 PRODUCTION.maxPartBytes(),
                 PRODUCTION.deferral());

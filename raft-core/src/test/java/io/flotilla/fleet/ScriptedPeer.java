@@ -74,15 +74,15 @@ public final class ScriptedPeer implements TransportListener {
     @Override
     public byte[] handshake(String hostId) {
         return HandshakeCodec.encode(new Handshake(
-                1,
-                1,
+                Handshake.MIN_LEVEL,
+                Handshake.LEVEL,
                 "sim",
                 name,
                 1,
                 1,
                 Lane.MESSAGES,
                 Limits.MAX_FRAME_BYTES,
-                Handshake.MEMBERSHIP_CHANGES | Handshake.LEADER_LOOKUP,
+                Handshake.groupFeatures(0),
                 hostId));
     }
 

@@ -147,7 +147,15 @@ class PlannerProperties {
                         2,
                         List.of(
                                 new ClusterView.Replica(
-                                        "a", MemberRole.VOTER, MemberRole.LEAVING, false, ReplicaRole.LEADER, 2),
+                                        "a",
+                                        MemberRole.VOTER,
+                                        MemberRole.LEAVING,
+                                        false,
+                                        ReplicaRole.LEADER,
+                                        2,
+                                        "",
+                                        Duration.ZERO,
+                                        ClusterView.Damage.NONE),
                                 new ClusterView.Replica(
                                         "b",
                                         MemberRole.LEARNER,
@@ -156,7 +164,8 @@ class PlannerProperties {
                                         ReplicaRole.INSTALLING,
                                         0,
                                         "no space",
-                                        Planner.STALLED)))));
+                                        Planner.STALLED,
+                                        ClusterView.Damage.NONE)))));
 
         assertThat(Planner.plan(config, view)).isEmpty();
         assertThat(Planner.plan(config.withHost("c", staying), view))
@@ -170,8 +179,26 @@ class PlannerProperties {
         PlacementConfig.Host staying = new PlacementConfig.Host("", "", false);
         PlacementConfig config = PlacementConfig.of(0, 1, 1, Map.of("a", staying, "b", staying));
         List<ClusterView.Replica> replicas = List.of(
-                new ClusterView.Replica("a", MemberRole.VOTER, MemberRole.LEAVING, false, ReplicaRole.LEADER, 2),
-                new ClusterView.Replica("b", MemberRole.VOTER, MemberRole.VOTER, false, ReplicaRole.REMOVED, 0));
+                new ClusterView.Replica(
+                        "a",
+                        MemberRole.VOTER,
+                        MemberRole.LEAVING,
+                        false,
+                        ReplicaRole.LEADER,
+                        2,
+                        "",
+                        Duration.ZERO,
+                        ClusterView.Damage.NONE),
+                new ClusterView.Replica(
+                        "b",
+                        MemberRole.VOTER,
+                        MemberRole.VOTER,
+                        false,
+                        ReplicaRole.REMOVED,
+                        0,
+                        "",
+                        Duration.ZERO,
+                        ClusterView.Damage.NONE));
         ClusterView view = new ClusterView(
                 new TreeMap<>(Map.of("a", ClusterView.Host.UP, "b", ClusterView.Host.UP)),
                 List.of(new ClusterView.Group(0, "a", 1, 2, 2, replicas)));
@@ -239,7 +266,10 @@ class PlannerProperties {
                                                             MemberRole.VOTER,
                                                             false,
                                                             ReplicaRole.FOLLOWER,
-                                                            1))
+                                                            1,
+                                                            "",
+                                                            Duration.ZERO,
+                                                            ClusterView.Damage.NONE))
                                                     .toList()))
                                     .toList()));
         }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.ReplicaRole;
 import io.flotilla.model.MemberRole;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -58,7 +59,10 @@ class SystemGroupsTest {
                                 MemberRole.VOTER,
                                 false,
                                 host.equals(leader) ? ReplicaRole.LEADER : ReplicaRole.FOLLOWER,
-                                2))
+                                2,
+                                "",
+                                Duration.ZERO,
+                                ClusterView.Damage.NONE))
                         .toList());
     }
 

@@ -35,17 +35,6 @@ class ServingRuleTest {
         assertHungLeaderHandsOver();
     }
 
-    @Test
-    void hungLeaderHandsOverToAnOlderRelease() {
-        for (int host = 2; host <= 3; host++) {
-            hosts.stage.crash("h" + host);
-            hosts.stage.setOlderLiveness("h" + host, true);
-            hosts.start(host);
-        }
-        startUnderLoad(0, 0);
-        assertHungLeaderHandsOver();
-    }
-
     /** The documented limit here and in the next two tests is 250 + 2 * 110 ms. */
     @Test
     void followerWithinTheLagLimitTakesOverInADrain() {

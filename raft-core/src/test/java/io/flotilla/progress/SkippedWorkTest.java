@@ -54,12 +54,11 @@ class SkippedWorkTest {
     /** Asking for lag reports gives the leader protocol work after its update was handled. */
     @ParameterizedTest(name = "after {0} ms")
     @ValueSource(longs = {13_000, 13_090, 13_590})
-    void stuckLeaderWithAnOlderLearnerContinues(long hangMs) {
+    void stuckLeaderWithALearnerContinues(long hangMs) {
         try (CostlyHosts hosts =
                 new CostlyHosts(Deployment.FAST.with(Setting.ROUND_TRIP_US, 80_000), EngineConfig.DEFAULT, false)) {
             for (int host = 1; host <= 2; host++) {
                 hosts.stage.crash("h" + host);
-                hosts.stage.setOlderLiveness("h" + host, host == 2);
                 hosts.start(host);
             }
             hosts.create(1, "h1");

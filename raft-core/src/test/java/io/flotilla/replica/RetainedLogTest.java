@@ -66,13 +66,6 @@ class RetainedLogTest {
     }
 
     @Test
-    void keepsTheLogForAReleaseThatCannotReceiveSnapshots() {
-        services.laggingLogBytes = 0;
-        peers.old = true;
-        assertThat(compactionIndex()).isEqualTo(MATCHED);
-    }
-
-    @Test
     void budgetFreesTheLogOfAHostThatIsDownWithoutASnapshot() {
         peers.down = true;
         parts(0).free(Reason.HOST_DOWN, Unit.BYTES);
@@ -156,13 +149,7 @@ class RetainedLogTest {
     }
 
     private static final class Peers implements KnownPeers {
-        boolean old;
         boolean down;
-
-        @Override
-        public boolean lacksFeature(String hostId, long feature) {
-            return old;
-        }
 
         @Override
         public boolean isHostDown(String hostId) {

@@ -24,7 +24,7 @@ record SourceText(String path, String text) {
 
     /** Java code written by hand, as opposed to generated. */
     boolean isHandwrittenJava() {
-        return path.endsWith(".java") && !path.contains("/src/generated/");
+        return path.endsWith(".java") && !path.contains("/src/generated/") && !path.contains("/src/test/resources/");
     }
 
     boolean isTestCode() {

@@ -13,8 +13,6 @@ import java.util.stream.Stream;
  * <pre>{@code
  * try (var client = ClusterClient.connect(ClientEnvironment.load().build())) { ... }
  * }</pre>
- *
- * @since 0.8
  */
 public final class ClientEnvironment {
     private static final List<String> TLS =

@@ -11,7 +11,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * The frame that a host sends periodically on each outbound connection, even an idle one. The accepting end sends it
- * back as a progress report, if both hosts have that feature. Release 0.1 accepts the frame, but sends none.
+ * back as a progress report.
  */
 final class Keepalive {
     private Keepalive() {}

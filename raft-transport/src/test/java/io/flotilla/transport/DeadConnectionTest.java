@@ -47,7 +47,7 @@ class DeadConnectionTest {
         private final long progressMs;
 
         Listener(String hostId, long progressMs) {
-            super(DEPLOYMENT, hostId, Handshake.PROGRESS_REPORTS);
+            super(DEPLOYMENT, hostId);
             this.progressMs = progressMs;
         }
 
@@ -68,7 +68,7 @@ class DeadConnectionTest {
     void connectionWithoutProgressIsReplacedWhileTheOtherDirectionWorks() throws Exception {
         NettyTransport a = open("a", new Listener("a", PROGRESS_MS), LONG_FRAME_TIMEOUT);
         ServerSocket server = listenAsX(a);
-        byte[] handshake = handshakeOfX(1, Handshake.PROGRESS_REPORTS);
+        byte[] handshake = handshakeOfX(1, 0);
         RawPeer dialled = answer(a, server, handshake);
         RawPeer dialling = dial(a, handshake);
         byte[] keepalive = Keepalive.of(handshake);
@@ -81,22 +81,6 @@ class DeadConnectionTest {
         assertThat(dialled.isClosedByPeer()).isTrue();
         assertThat(dialling.isClosedByPeer()).isTrue();
         answer(a, server, handshake);
-    }
-
-    @Test
-    void olderPeerNeitherOwesNorGetsProgressReports() throws Exception {
-        NettyTransport a = open("a", new Listener("a", 1), LONG_FRAME_TIMEOUT);
-        byte[] handshake = handshakeOfX(1, 0);
-        answer(a, listenAsX(a), handshake);
-        RawPeer dialling = dial(a, handshake);
-        byte[] keepalive = Keepalive.of(handshake);
-
-        Waiting.throughout(1_200, "the connection stays", () -> {
-            dialling.write(keepalive);
-            return count(a, CloseReason.SILENT) == 0;
-        });
-
-        assertThat(dialling.available()).as("it would close the connection").isZero();
     }
 
     @Test

@@ -6,8 +6,6 @@ import java.util.Objects;
  * Thrown by {@code update} or {@code onTimer} if the application has failed on a command, and nothing of that command
  * was stored. The replica is quarantined only until its next start, even if its state is on disk. The message names
  * only the class of the cause, because every client may see it.
- *
- * @since 0.8
  */
 public final class CommandFailedException extends RuntimeException {
     private static final long serialVersionUID = 1;

@@ -13,8 +13,6 @@ import org.jspecify.annotations.Nullable;
  * appears in its host's health, hands over leadership if it can, and supplies no snapshot.
  *
  * <p>A snapshot that succeeds clears the mark, so snapshots must check all that lookups check.
- *
- * @since 0.7
  */
 public final class DamagedStateException extends UncheckedIOException {
     /** @param message names the damaged file or record */

@@ -25,8 +25,6 @@ import org.jspecify.annotations.Nullable;
  * <p>If a full disk has made this instance unusable, throw an exception whose <em>cause</em> is a {@code
  * StorageFullException}. The quarantine then ends by itself: once the disk has room, a new instance opens the
  * directory. Its {@code open} must not rely on the pages of a failed sync.
- *
- * @since 0.6
  */
 public interface DirectoryStateMachine extends AutoCloseable {
     /**
@@ -44,15 +42,12 @@ public interface DirectoryStateMachine extends AutoCloseable {
      *
      * @throws DamagedStateException to mark the replica as damaged; it still starts. Other exceptions fail the start
      * @throws StoppedException if {@code stop} was signalled
-     * @since 0.7
      */
     default void verify(StopSignal stop) throws Exception {}
 
     /**
      * Problems that {@link #open} has found and tolerated, such as an unsafe setting, each with its remedy. The host's
      * health lists them while this instance runs. Called once, after {@code open}.
-     *
-     * @since 0.7
      */
     default List<String> warnings() {
         return List.of();
@@ -62,8 +57,6 @@ public interface DirectoryStateMachine extends AutoCloseable {
      * Problems that come and go, such as background work that waits for disk space, each with its remedy. The host's
      * health lists them. Any thread may call it at any time, also before {@code open} and after {@code close}, and it
      * must not block.
-     *
-     * @since 0.8
      */
     default List<String> problems() {
         return List.of();
@@ -72,8 +65,6 @@ public interface DirectoryStateMachine extends AutoCloseable {
     /**
      * The bytes of applied commands that are still only in memory, and will take disk space. They count against the
      * disk's free space. Threading as for {@link #problems}; it is called up to ten times a second.
-     *
-     * @since 0.9
      */
     default long unflushedBytes() {
         return 0;
@@ -85,7 +76,6 @@ public interface DirectoryStateMachine extends AutoCloseable {
      * {@link ReserveUse#NONE}.
      *
      * @param command read only, and valid during the call
-     * @since 0.9
      */
     default ReserveUse reserveUse(ByteBuffer command) {
         return ReserveUse.NONE;
@@ -142,8 +132,6 @@ public interface DirectoryStateMachine extends AutoCloseable {
      * The replica is stopping, and {@link #close} follows once the running calls have returned. End any wait in them
      * that has no deadline, such as one for disk space. Some updates may still follow. Threading as for
      * {@link #problems}; it may be called more than once, and an exception is ignored.
-     *
-     * @since 0.9
      */
     default void onStopping() {}
 

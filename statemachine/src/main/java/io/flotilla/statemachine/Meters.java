@@ -6,8 +6,6 @@ import java.util.function.DoubleSupplier;
  * Takes figures for monitoring, without a dependency on a metrics library. A name has words in lower case, separated by
  * dots. Each scrape calls the suppliers on some thread, so they must be thread safe and must not block. NaN means
  * unknown.
- *
- * @since 0.8
  */
 public interface Meters {
     /** Adds a value that can rise and fall. */

@@ -9,7 +9,6 @@ import java.nio.file.Path;
  * The file descriptors of this process at one moment.
  *
  * @param limit {@link Long#MAX_VALUE} if the platform does not tell
- * @since 0.8
  */
 public record OpenFiles(long open, long limit) {
     private static final OpenFiles UNKNOWN = new OpenFiles(0, Long.MAX_VALUE);

@@ -9,11 +9,7 @@ import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.EnumSet;
 
-/**
- * Creates files for users' data, which only their owner can read if the file system has POSIX permissions.
- *
- * @since 0.8
- */
+/** Creates files for users' data, which only their owner can read if the file system has POSIX permissions. */
 public final class PrivateFiles {
     private PrivateFiles() {}
 

@@ -3,8 +3,6 @@ package io.flotilla.statemachine;
 /**
  * How much of a state disk's reserve a command may use. A leader refuses the command unless a quorum of the reachable
  * voters has that much space. It decides only whether a command enters the log, and never what it does.
- *
- * @since 0.9
  */
 public enum ReserveUse {
     /** For an ordinary command. It is refused when a disk reaches its reserve. */

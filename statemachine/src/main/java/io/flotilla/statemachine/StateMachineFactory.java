@@ -79,8 +79,6 @@ public final class StateMachineFactory {
     /**
      * Whether the library keeps the replicas' states, and deletes each with its replica. That holds for the factories
      * of {@link #inDirectory} and of the RocksDB stores.
-     *
-     * @since 0.11
      */
     public boolean hasManagedStorage() {
         return root != null || SharedStores.of(this) != null;

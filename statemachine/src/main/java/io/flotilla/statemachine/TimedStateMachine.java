@@ -6,7 +6,7 @@ package io.flotilla.statemachine;
  *
  * <p><b>Group time</b> ({@link Command#timeMs}) counts elapsed milliseconds from 0, and is unrelated to the wall clock.
  * It never goes back, and never runs faster than the leader's monotonic clock. It loses time when the leader changes or
- * the group is down, so a timer can be late but not early. It stands still until all members run release 0.4 or later.
+ * the group is down, so a timer can be late but not early.
  *
  * <p>When this interface is added to a running group host by host, the replicas can hold different times until the
  * first command after that deployment, whose time can be lower. Store each time as given, and set no deadline before
@@ -46,8 +46,7 @@ public interface TimedStateMachine {
 
     /**
      * Whether the group's first command starts group time. If false, time stands still until {@code Groups.enableTime}
-     * is called or a deadline is set, and until then the group stays compatible with release 0.3. Called once per
-     * replica.
+     * is called or a deadline is set. Called once per replica.
      */
     default boolean startsTimeAutomatically() {
         return true;
@@ -56,7 +55,7 @@ public interface TimedStateMachine {
     /**
      * How long timers wait once the group works again after an election, a restart or a stall, so that clients can
      * renew their deadlines. Commands and group time continue meanwhile. A leadership transfer neither starts nor ends
-     * such a grace period, and a replica grants at most two for one deadline. A leader of release 0.4 grants none.
+     * such a grace period, and a replica grants at most two for one deadline.
      *
      * <p>Called once per replica, on the thread that starts it. A value out of range fails the start.
      *

@@ -30,7 +30,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assertions;
@@ -88,7 +87,7 @@ class KeyToolTest {
     @Test
     void commandThatProposePrintsAfterATimeoutAppliesOnce(@TempDir Path root) throws Exception {
         String text = "it's \"$HOME\" \\ `id`\n\u001b\u00fc";
-        withGate(root, stores -> ShardService.builder(stores, Gated::new).build(), () -> {
+        withGate(root, () -> {
             String output = run(Flotilla.UNFINISHED, "propose", "--timeout=3s", "--", "-k", text);
             gate.complete(true);
             String command = output.lines()
@@ -108,18 +107,6 @@ class KeyToolTest {
         });
     }
 
-    @Test
-    @SuppressWarnings("deprecation") // only this constructor makes a service without request ids
-    void proposeWarnsAgainstARepetitionIfTheServiceHasNoRequestIds(@TempDir Path root) throws Exception {
-        withGate(root, stores -> new ShardService(stores, Gated::new, 1), () -> {
-            assertThat(run(Flotilla.UNFINISHED, "propose", "k", "x", "--timeout=3s"))
-                    .contains("could apply it twice")
-                    .doesNotContain("--request-id");
-            gate.complete(true);
-            assertThat(run(0, "propose", "k", "x")).contains("with the value 2.");
-        });
-    }
-
     /** Counts all commands, each of which waits for the gate. */
     private final class Gated implements PartitionMachine {
         @Override
@@ -134,10 +121,10 @@ class KeyToolTest {
         }
     }
 
-    private void withGate(Path root, Function<RocksDbStores, ShardService> services, Executable test) throws Exception {
+    private void withGate(Path root, Executable test) throws Exception {
         try (TestCluster cluster = new TestCluster(root, "gated", "a");
                 RocksDbStores stores = new RocksDbStores(root.resolve("state"), 16 << 20)) {
-            start(cluster, "gated", services.apply(stores));
+            start(cluster, "gated", ShardService.builder(stores, Gated::new).build());
             try {
                 Assertions.assertAll(test);
             } finally {

@@ -27,8 +27,6 @@ import org.jspecify.annotations.Nullable;
  * A field is not written if it has its default, and gets that default if it is missing: zero or false for a primitive,
  * empty for a collection or an {@code Optional}, and otherwise null. So a null collection is decoded as an empty one.
  * Decoded collections are unmodifiable, and sets and maps iterate in their sorted order.
- *
- * @since 0.9
  */
 public final class JsonCodec<T> implements Codec<T> {
     private static final int MAX_BYTES = 1 << 30;

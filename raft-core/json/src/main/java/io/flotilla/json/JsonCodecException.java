@@ -5,8 +5,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * A {@link JsonCodec} has refused a value or its JSON. The message gives the place and the reason, and can quote a
  * short part of the input.
- *
- * @since 0.9
  */
 public final class JsonCodecException extends IllegalArgumentException {
     private final String place;

@@ -26,8 +26,6 @@ import io.flotilla.GroupCodec;
  * <p>The names of components, enum constants and the records of a sealed interface are part of the stored format;
  * {@link StoredAs} keeps one after a renaming. Creating a codec inspects its classes, so keep it in a constant. All
  * methods are thread safe.
- *
- * @since 0.9
  */
 public final class JsonCodecs {
     private JsonCodecs() {}

@@ -14,8 +14,6 @@ import java.lang.annotation.Target;
  * &#64;Removed("fax")
  * record Customer(String email) {}
  * </pre>
- *
- * @since 0.10
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

@@ -13,8 +13,6 @@ import java.lang.annotation.Target;
  * <pre>{@code
  * record Customer(@StoredAs("adress") String address) {}
  * }</pre>
- *
- * @since 0.10
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

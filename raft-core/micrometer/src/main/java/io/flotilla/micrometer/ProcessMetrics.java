@@ -16,8 +16,6 @@ import java.util.stream.DoubleStream;
 /**
  * Fills a registry for Prometheus with the meters of one host and of its JVM. Latencies get buckets, and every meter
  * the tag {@code host.id}. Thread safe.
- *
- * @since 0.8
  */
 public final class ProcessMetrics implements AutoCloseable {
     private static final double[] BUCKETS_NS = DoubleStream.of(

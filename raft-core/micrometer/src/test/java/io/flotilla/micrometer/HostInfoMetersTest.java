@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.GroupInfo;
 import io.flotilla.HostInfo;
 import io.flotilla.LeaderInfo;
+import io.flotilla.LogBudgetInfo;
 import io.flotilla.PeerInfo;
+import io.flotilla.StateInfo;
 import io.flotilla.model.Membership;
 import io.flotilla.spi.StoreInfo;
 import io.flotilla.spi.Transport.ConnectionInfo;
@@ -90,7 +92,10 @@ class HostInfoMetersTest {
                 new StoreInfo(1, 2, 4096, 100),
                 new TreeMap<>(),
                 new TreeMap<>(Map.of("reads_waiting", 6L, "proposal_bytes", 512L)),
-                new TreeMap<>(Map.of("b", new PeerInfo(80_000_000, 1, 2, 3, 4))));
+                new TreeMap<>(Map.of("b", new PeerInfo(80_000_000, 1, 2, 3, 4))),
+                new LogBudgetInfo(0, 0, 0),
+                new StateInfo(-1, -1, 0, 0),
+                0);
     }
 
     private static GroupInfo group(String role, long commit, long applied, Map<Long, Long> matched) {

@@ -36,7 +36,7 @@ record AdminCall<R>(String name, ClientAccess.Role role, Class<R> answer) {
     static final AdminCall<GroupState> GROUP_STATE = of("group-state", READER, GroupState.class);
 
     static final AdminCall<Reasons> CHECK_STOP = of("check-stop", READER, Reasons.class);
-    /** The first round takes {@link Request#ofDuration}, with the time of all rounds. Release 0.11 ignores it. */
+    /** The first round takes {@link Request#ofDuration}, with the time of all rounds. */
     static final AdminCall<Ids> DRAIN = of("drain", ADMIN, Ids.class);
 
     static final AdminCall<Init> INIT = of("init", ADMIN, Init.class);

@@ -9,7 +9,6 @@ import java.util.Objects;
  *
  * @param token names the hold in later calls, on any server
  * @param groups the groups that the backup must cut while the hold lasts
- * @since 0.9
  */
 public record BackupHold(String token, List<Long> groups) {
     public BackupHold {

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Compares this server's wall clock with those of the other servers. Thread safe, and no method blocks. */
 final class ClockWatch {
-    /** The host call that answers the wall clock in milliseconds, as a big-endian i64. Since 0.10. */
+    /** The host call that answers the wall clock in milliseconds, as a big-endian i64. */
     static final String SERVICE = "flotilla.server.clock";
 
     static final long INTERVAL_SECONDS = 5;
@@ -46,7 +46,7 @@ final class ClockWatch {
                                 .array()));
     }
 
-    /** Asks all other servers. Those that are down or run an earlier release do not count. */
+    /** Asks all other servers. Those that are down do not count. */
     void refresh() {
         PlacementConfig config = server.host().placement().cached();
         if (config == null) {

@@ -34,8 +34,6 @@ import java.util.function.Supplier;
  *
  * <p>{@link #status}, {@link #groups}, {@link #group} and {@link #checkStop} need the role reader, and the others
  * administrator.
- *
- * @since 0.7
  */
 public final class ClusterAdmin {
     private static final int MAX_FAILURES = 20;
@@ -75,7 +73,6 @@ public final class ClusterAdmin {
      * other member would begin a second, empty one.
      *
      * @return false if the servers already belong to a cluster, which is then unchanged
-     * @since 0.8
      */
     public boolean init(Duration timeout) {
         Deadline deadline = Deadline.after(timeout);
@@ -204,11 +201,7 @@ public final class ClusterAdmin {
         changeOn(server, timeout, () -> caller.on(server, AdminCall.UNDRAIN, Request.NONE, attempt));
     }
 
-    /**
-     * Calls {@link io.flotilla.NodeHost#openReserve} on a server.
-     *
-     * @since 0.9
-     */
+    /** Calls {@link io.flotilla.NodeHost#openReserve} on a server. */
     public void openReserve(String server, Duration duration, Duration timeout) {
         Duration attempt = Deadline.after(timeout).attempt();
         Request request = Request.ofDuration(duration);
@@ -247,8 +240,7 @@ public final class ClusterAdmin {
      *
      * @return false if no removed server has this id
      * @throws FlotillaException.InvalidRequest if its removal has not finished
-     * @throws FlotillaException.Unsupported until every server runs release 0.8
-     * @since 0.8
+     * @throws FlotillaException.Unsupported if the cluster has no id yet
      */
     public boolean readmit(String server, Duration timeout) {
         Deadline deadline = Deadline.after(timeout).atMost(ACCEPT);
@@ -260,7 +252,6 @@ public final class ClusterAdmin {
      *
      * @return empty once it is destroyed; without {@code force}, the risk, and nothing has changed
      * @throws FlotillaException.InvalidRequest if a server has a replica, or is down and not being removed
-     * @since 0.8
      */
     public Optional<String> abandon(long groupId, boolean force, Duration timeout) {
         Deadline deadline = Deadline.after(timeout).atMost(ACCEPT);

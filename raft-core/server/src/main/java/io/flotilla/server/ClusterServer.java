@@ -41,8 +41,6 @@ import org.slf4j.LoggerFactory;
  * }</pre>
  *
  * <p>Thread safe.
- *
- * @since 0.7
  */
 public final class ClusterServer implements AutoCloseable {
     /** The id of the group in which the servers keep their own state. It is closed to clients. */
@@ -116,10 +114,8 @@ public final class ClusterServer implements AutoCloseable {
     }
 
     /**
-     * The id of this server's cluster. Empty until it has joined one, and in a cluster of release 0.7 until all servers
-     * are upgraded. Does not block.
-     *
-     * @since 0.8
+     * The id of this server's cluster. Empty until it has joined one, and on data of release 0.7 until all servers have
+     * been up together. Does not block.
      */
     public Optional<ClusterId> clusterId() {
         return Optional.ofNullable(parts.identity().id());
@@ -127,8 +123,6 @@ public final class ClusterServer implements AutoCloseable {
 
     /**
      * The application version that all groups must require, as far as this server knows; 0 for none. Does not block.
-     *
-     * @since 0.8
      */
     public int requiredVersion() {
         ServerRecord.BootstrapStores first = parts.identity().record().bootstrapStores();
@@ -146,18 +140,12 @@ public final class ClusterServer implements AutoCloseable {
     /**
      * The risks that keep nothing from working now, such as an expiring certificate or an ignored setting. Does not
      * block.
-     *
-     * @since 0.8
      */
     public List<String> warnings() {
         return List.copyOf(health.warnings());
     }
 
-    /**
-     * The version of Flotilla, such as "0.10.0".
-     *
-     * @since 0.8
-     */
+    /** The version of Flotilla, such as "0.10.0". */
     public static String release() {
         return LocalReport.RELEASE;
     }
@@ -351,8 +339,6 @@ public final class ClusterServer implements AutoCloseable {
         /**
          * Adds meters, as in {@code meters(stores::register)}. The start calls it once for {@code monitor.listen}, and
          * once for the {@link #meterRegistry}, if those are set. Shards add their own, and those of their RocksDB.
-         *
-         * @since 0.8
          */
         public Builder meters(Consumer<Meters> register) {
             meters = meters.andThen(register);
@@ -364,8 +350,6 @@ public final class ClusterServer implements AutoCloseable {
          * not {@code monitor.listen} is set. It adds no meters of the JVM. The caller keeps ownership of the registry,
          * and {@link ClusterServer#close} removes the meters. The start fails with {@link
          * FlotillaException.InvalidRequest} if the registry already has those of a host with this id.
-         *
-         * @since 0.9
          */
         public Builder meterRegistry(MeterRegistry registry) {
             meterRegistry = Objects.requireNonNull(registry, "registry");

@@ -10,8 +10,8 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Gives a cluster of release 0.7 an id and system groups, once all its servers run 0.8. It does so again if a repair
- * has rolled them back. Methods block.
+ * Gives a cluster with data of release 0.7 an id and system groups, once all its servers are up. It does so again if a
+ * repair has rolled them back. Methods block.
  */
 record ClusterUpgrade(ServerParts server) {
     /**
@@ -30,7 +30,7 @@ record ClusterUpgrade(ServerParts server) {
             return config;
         }
         Map<String, Hello> answers = Await.get(Hello.ask(server, config.hosts().keySet()));
-        if (!Hello.silentOrOlder(config.hosts().keySet(), answers).isEmpty()) {
+        if (!answers.keySet().containsAll(config.hosts().keySet())) {
             return config;
         }
         adoptFrom(answers);

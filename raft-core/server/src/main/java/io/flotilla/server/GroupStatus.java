@@ -10,7 +10,6 @@ import java.util.List;
  * @param term its current Raft term
  * @param commitIndex the last log entry that is known to be committed
  * @param replicas empty if the registry lists the group, and no server that answered has a replica
- * @since 0.7
  */
 public record GroupStatus(long id, String leader, long term, long commitIndex, List<Replica> replicas) {
     public GroupStatus {

@@ -45,7 +45,6 @@ import org.jspecify.annotations.Nullable;
  *     null or absent if it has no intact one
  * @param destroyed the groups that this replica lists as destroyed; null or absent if {@code groups} is
  * @param contents what the groups held, as far as the server has known it
- * @since 0.8
  */
 public record Inspection(
         int format,
@@ -172,7 +171,6 @@ public record Inspection(
      *
      * @param group the group id
      * @param text such as the hashes of a shard's keys; empty if it is unknown
-     * @since 0.9
      */
     public record Contents(long group, String text) {}
 

@@ -40,7 +40,7 @@ final class LocalReport {
             problems.add((health.problems().size() - MAX_PROBLEMS) + " more problems; see this server's log");
         }
         List<String> warnings = source.warnings();
-        // Release 0.7 lists these with the problems, and scripts rely on its exit code.
+        // The host's warnings are problems too, because the manual promises their exit code.
         server.host().warnings().stream().filter(warnings::contains).forEach(problems::add);
         ServiceState state = agent.state();
         int required = state.requiredVersion();

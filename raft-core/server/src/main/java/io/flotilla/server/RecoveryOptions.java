@@ -14,7 +14,6 @@ import java.util.Objects;
  * @param plan the {@link RecoveryPlan#cluster} of the only plan that may be applied; empty for any
  * @param dialsLost whether to dial all known servers, for up to ten seconds, and to refuse the plan if one answers with
  *     its data, but without this plan
- * @since 0.9
  */
 public record RecoveryOptions(List<String> keep, String plan, boolean dialsLost) {
     /** Chooses no history, accepts any plan, and uses no network. */

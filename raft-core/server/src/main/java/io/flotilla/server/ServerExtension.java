@@ -12,8 +12,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * A layer on a {@link ClusterServer} that has groups, access rules or calls of its own, or a say in backups. Give every
  * server the same extensions, in the same order. Its methods may be called concurrently.
- *
- * @since 0.7
  */
 public interface ServerExtension {
     /** Returns the state machines of a group of this layer, or null for any other group. */
@@ -24,8 +22,6 @@ public interface ServerExtension {
     /**
      * Returns a short name for each group without which this layer cannot serve, by id. Such a group has up to five
      * voters, and does not count as load. It must not block, and must always return the same.
-     *
-     * @since 0.8
      */
     default Map<Long, String> systemGroups() {
         return Map.of();
@@ -34,8 +30,6 @@ public interface ServerExtension {
     /**
      * Returns the least application version that the host must have for this layer. The server raises its own to that,
      * and a new cluster requires it.
-     *
-     * @since 0.8
      */
     default int applicationVersion() {
         return 0;
@@ -57,20 +51,12 @@ public interface ServerExtension {
         return List.of();
     }
 
-    /**
-     * As {@link #problems}, for risks that keep nothing from working now.
-     *
-     * @since 0.8
-     */
+    /** As {@link #problems}, for risks that keep nothing from working now. */
     default List<String> warnings() {
         return List.of();
     }
 
-    /**
-     * As {@link #problems}, for work that ends by itself. {@code flotilla status --wait} waits for it.
-     *
-     * @since 0.8
-     */
+    /** As {@link #problems}, for work that ends by itself. {@code flotilla status --wait} waits for it. */
     default List<String> pendingWork() {
         return List.of();
     }
@@ -79,8 +65,6 @@ public interface ServerExtension {
      * Returns a short description of the data in each group of this layer, such as its keys; empty while this server
      * does not know. The server stores the last answer, so that a {@link RecoveryPlan} can name the data that is lost
      * with a group. Called every few seconds. It must not block, and should change rarely.
-     *
-     * @since 0.9
      */
     default Map<Long, String> groupContents() {
         return Map.of();
@@ -88,8 +72,6 @@ public interface ServerExtension {
 
     /**
      * Adds this layer's meters to those of {@code monitor.listen}. Called once, after {@link #start}, if that is set.
-     *
-     * @since 0.8
      */
     default void register(Meters meters) {}
 
@@ -97,8 +79,6 @@ public interface ServerExtension {
      * Creates what this layer needs to serve. Called on each initial member of a new, empty cluster once it has joined,
      * and again after a restart, or after an exception, which says what it waits for. That server is not ready until
      * this has returned. May block for {@code timeout}.
-     *
-     * @since 0.8
      */
     default void initialize(Duration timeout) {}
 
@@ -107,15 +87,12 @@ public interface ServerExtension {
      * or a crash. May block for {@code timeout}.
      *
      * @param survivors all servers that have kept their data
-     * @since 0.8
      */
     default void onRecovery(List<String> survivors, Duration timeout) {}
 
     /**
      * Called once when the server begins to close, if {@link #start} has returned. The host has begun its drain and
      * still serves, so the extension can finish work that needs it. May block for {@code timeout}.
-     *
-     * @since 0.12
      */
     default void beforeStop(Duration timeout) {}
 
@@ -141,11 +118,7 @@ public interface ServerExtension {
      */
     default void finishBackup(String begun, Duration timeout) {}
 
-    /**
-     * Called on any one server when a backup has failed, if its caller can still say so. An exception is ignored.
-     *
-     * @since 0.8
-     */
+    /** Called on any one server when a backup has failed, if its caller can still say so. An exception is ignored. */
     default void abortBackup(String begun, Duration timeout) {}
 
     /**
@@ -154,24 +127,18 @@ public interface ServerExtension {
      * meanwhile cuts the groups. It takes a new hold if it must cut them again. May block for {@code timeout}.
      *
      * @return empty if the layer needs no hold, or cannot take one
-     * @since 0.9
      */
     default Optional<BackupHold> holdForBackup(Duration timeout) {
         return Optional.empty();
     }
 
-    /**
-     * Called on any one server about every three seconds during a hold. The backup ignores an exception.
-     *
-     * @since 0.9
-     */
+    /** Called on any one server about every three seconds during a hold. The backup ignores an exception. */
     default void continueHold(String token, Duration timeout) {}
 
     /**
      * Called on any one server after the last cut, or after a failure. May block for {@code timeout}.
      *
      * @return whether the hold has never lapsed
-     * @since 0.9
      */
     default boolean endHold(String token, Duration timeout) {
         return true;

@@ -284,7 +284,7 @@ final class ServerIdentity implements ClusterGuard {
             return theirs == null || isMemberWithoutId(peer, theirs) ? null : describeMissingId(settings.id(), theirs);
         } else if (own.generation() > 0 && !peer.guarded()) {
             return "server " + peer.hostId() + " cannot store the id of the recovered cluster " + own
-                    + "; upgrade it to release 0.8";
+                    + "; run it as a ClusterServer";
         } else if (theirs == null) {
             return !peer.hasGroups() || isMemberWithoutId(peer, own) ? null : describeMissingId(peer.hostId(), own);
         } else if (own.equals(theirs)) {
@@ -309,7 +309,7 @@ final class ServerIdentity implements ClusterGuard {
 
     private static String describeMissingId(String server, ClusterId cluster) {
         return "server " + server + " has data but no cluster id, and is no known member of cluster " + cluster
-                + "; upgrade it if it is a member on release 0.7, or else keep that directory, and mount its own disk";
+                + "; keep that directory, and mount its own disk";
     }
 
     private static String describeOutdated(String server, ClusterId recovered) {

@@ -23,17 +23,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The immutable settings of a {@link ClusterServer}. All servers of a cluster have the same ones, except for their id,
  * addresses, zone and certificate. The methods of {@link Builder} describe each, and give its name in a file.
- *
- * @since 0.7
  */
 public final class ServerSettings {
     private static final String LOOPBACK = "(?i)(localhost|127\\.[0-9]+\\.[0-9]+\\.[0-9]+|\\[::1]):[0-9]+";
 
-    /**
-     * When initial members with empty directories create a cluster.
-     *
-     * @since 0.8
-     */
+    /** When initial members with empty directories create a cluster. */
     public enum BootstrapMode {
         /** As soon as all are up and reach no member, also if they have only lost their disks. For tests and trials. */
         AUTO,
@@ -117,17 +111,12 @@ public final class ServerSettings {
      *
      * @param prefix such as {@code "flotilla."}, or empty. Entries whose keys lack it are ignored
      * @throws FlotillaException.InvalidRequest if a setting is unknown, empty or invalid; the message names it
-     * @since 0.9
      */
     public static ServerSettings of(Map<String, String> entries, String prefix) {
         return SettingsFile.read(entries, Objects.requireNonNull(prefix, "prefix"));
     }
 
-    /**
-     * The names of all settings, without a prefix, for a configuration that cannot list its entries. Unmodifiable.
-     *
-     * @since 0.9
-     */
+    /** The names of all settings, without a prefix, for a configuration that cannot list its entries. Unmodifiable. */
     public static List<String> names() {
         return SettingsFile.NAMES;
     }
@@ -172,56 +161,32 @@ public final class ServerSettings {
         return replicas;
     }
 
-    /**
-     * The value of {@link Builder#bootstrap}.
-     *
-     * @since 0.8
-     */
+    /** The value of {@link Builder#bootstrap}. */
     public BootstrapMode bootstrap() {
         return bootstrap;
     }
 
-    /**
-     * The value of {@link Builder#monitorAddress}, if it is set.
-     *
-     * @since 0.8
-     */
+    /** The value of {@link Builder#monitorAddress}, if it is set. */
     public Optional<String> monitorAddress() {
         return Optional.ofNullable(monitorAddress);
     }
 
-    /**
-     * The value of {@link Builder#electionTimeout}, if it is set.
-     *
-     * @since 0.8
-     */
+    /** The value of {@link Builder#electionTimeout}, if it is set. */
     public Optional<Duration> electionTimeout() {
         return Optional.ofNullable(electionTimeout);
     }
 
-    /**
-     * The value of {@link Builder#replaceAfter}, if it is set.
-     *
-     * @since 0.8
-     */
+    /** The value of {@link Builder#replaceAfter}, if it is set. */
     public Optional<Duration> replaceAfter() {
         return Optional.ofNullable(replaceAfter);
     }
 
-    /**
-     * The value of {@link Builder#checkInterval}.
-     *
-     * @since 0.10
-     */
+    /** The value of {@link Builder#checkInterval}. */
     public Duration checkInterval() {
         return checkInterval;
     }
 
-    /**
-     * The value of {@link Builder#logBudgetBytes}, if it is set.
-     *
-     * @since 0.8
-     */
+    /** The value of {@link Builder#logBudgetBytes}, if it is set. */
     public Optional<Long> logBudgetBytes() {
         return Optional.ofNullable(logBudgetBytes);
     }
@@ -387,8 +352,6 @@ public final class ServerSettings {
          * {@code bootstrap}: {@code auto}, the default, or {@code manual}, with which empty directories form a cluster
          * only on {@code flotilla init}. If {@code initial.members} lists only one server, that server needs the
          * command in both modes.
-         *
-         * @since 0.8
          */
         public Builder bootstrap(BootstrapMode mode) {
             bootstrap = Objects.requireNonNull(mode, "mode");
@@ -398,8 +361,6 @@ public final class ServerSettings {
         /**
          * {@code monitor.listen}: the {@code host:port} on which the server answers {@code /livez}, {@code /readyz} and
          * {@code /metrics}, in plain HTTP and without authentication. Off by default.
-         *
-         * @since 0.8
          */
         public Builder monitorAddress(String address) {
             monitorAddress = Objects.requireNonNull(address, "address");
@@ -409,8 +370,6 @@ public final class ServerSettings {
         /**
          * {@code election.timeout}: 300 ms to 30 s, and at least four round trips. Each replica takes it at its next
          * start, and keeps it. Without it, a new replica gets the resolver's, or 1 s.
-         *
-         * @since 0.8
          */
         public Builder electionTimeout(Duration time) {
             electionTimeout = Objects.requireNonNull(time, "time");
@@ -420,8 +379,6 @@ public final class ServerSettings {
         /**
          * {@code replace.after}: how long a server is down, or a replica has failed, before its replicas are replaced;
          * 1 s to 365 days, or zero for never. Without it, the cluster keeps its value, which is zero at first.
-         *
-         * @since 0.8
          */
         public Builder replaceAfter(Duration time) {
             replaceAfter = Objects.requireNonNull(time, "time");
@@ -431,8 +388,6 @@ public final class ServerSettings {
         /**
          * {@code check.interval}: how often the server compares the replicas of each changed group that it leads; 1 s
          * to 365 days, or zero for never. The default is one day.
-         *
-         * @since 0.10
          */
         public Builder checkInterval(Duration time) {
             checkInterval = Objects.requireNonNull(time, "time");
@@ -442,8 +397,6 @@ public final class ServerSettings {
         /**
          * {@code log.budget.bytes}: how much applied log the server keeps. The default is 1 GiB plus the size of its
          * states. It overrides {@link io.flotilla.config.EngineConfig#logBudgetBytes}.
-         *
-         * @since 0.8
          */
         public Builder logBudgetBytes(long bytes) {
             logBudgetBytes = bytes;

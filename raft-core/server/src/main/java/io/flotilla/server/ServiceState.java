@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param requiredVersion the application version that every group must require
  * @param removed the servers that may not add themselves again. A command's list is ignored if it was judged
  *     against another than the stored one. Without a version, that is taken to be so if it lacks a stored name
- * @param cluster the base of the cluster's id; the first stays. Null until all servers run release 0.8
+ * @param cluster the base of the cluster's id; the first stays. Null in data of release 0.7
  * @param removedVersion counts the changes of {@code removed} since then; null for none
  */
 record ServiceState(

@@ -28,8 +28,6 @@ import org.jspecify.annotations.Nullable;
  * unless {@link RecoveryOptions#dialsLost} is set. Every method blocks, and throws {@link
  * FlotillaException.BadDirectory} if the server runs, the directory is that of another server, or this process would
  * create files of another user than the server's.
- *
- * @since 0.7
  */
 public final class StoppedServer {
     /** Keeps a second restore out, also before the first has opened the log. */
@@ -63,11 +61,7 @@ public final class StoppedServer {
         }
     }
 
-    /**
-     * Describes the directory, and verifies all its logs and snapshots.
-     *
-     * @since 0.8
-     */
+    /** Describes the directory, and verifies all its logs and snapshots. */
     public static Inspection inspect(ServerSettings settings) {
         try (StoppedHost host = open(settings)) {
             return Inspection.of(host, settings, ServerRecord.read(settings));
@@ -77,18 +71,12 @@ public final class StoppedServer {
     /**
      * Returns what {@link #recover} would do, or throws what it would throw, except that it returns a plan with {@link
      * RecoveryPlan.Step#UNDECIDED} groups. Changes nothing.
-     *
-     * @since 0.8
      */
     public static RecoveryPlan planRecovery(ServerSettings settings, Collection<Inspection> survivors) {
         return planRecovery(settings, survivors, RecoveryOptions.NONE);
     }
 
-    /**
-     * As {@link #planRecovery(ServerSettings, Collection)}, with the operator's choices and checks.
-     *
-     * @since 0.9
-     */
+    /** As {@link #planRecovery(ServerSettings, Collection)}, with the operator's choices and checks. */
     public static RecoveryPlan planRecovery(
             ServerSettings settings, Collection<Inspection> survivors, RecoveryOptions options) {
         return planAndStore(settings, survivors, options, false);
@@ -110,7 +98,6 @@ public final class StoppedServer {
      * @throws FlotillaException.InvalidRequest if an inspection is repeated or of another cluster, this server's is
      *     missing or outdated, no survivor has the metadata group or the servers' group, or a group is {@link
      *     RecoveryPlan.Step#UNDECIDED}. Nothing has changed then
-     * @since 0.8
      */
     public static RecoveryPlan recover(ServerSettings settings, Collection<Inspection> survivors) {
         return recover(settings, survivors, RecoveryOptions.NONE);
@@ -121,7 +108,6 @@ public final class StoppedServer {
      *
      * @throws FlotillaException.InvalidRequest also if the plan is not the wanted one, a server to keep is no survivor,
      *     a server answers with its data but without this plan, or a server accepts a connection without answering
-     * @since 0.9
      */
     public static RecoveryPlan recover(
             ServerSettings settings, Collection<Inspection> survivors, RecoveryOptions options) {
@@ -169,7 +155,6 @@ public final class StoppedServer {
      * @return the {@link RecoveryPlan#cluster} of that plan; empty if the server has no plan that waits for a start
      * @throws FlotillaException.InvalidRequest if a start has begun to carry out the plan, or a release before 0.10 has
      *     stored it. Nothing has changed then
-     * @since 0.10
      */
     public static Optional<String> withdrawRecovery(ServerSettings settings) {
         try (StoppedHost host = open(settings)) {

@@ -12,11 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/**
- * Reads a UTF-8 or UTF-16 text file, with or without a byte-order mark.
- *
- * @since 0.7
- */
+/** Reads a UTF-8 or UTF-16 text file, with or without a byte-order mark. */
 public final class TextFile {
     /** Far above any file of settings, rules or certificates, and small enough for the smallest heap. */
     public static final int MAX_BYTES = 4 << 20;

@@ -58,7 +58,8 @@ class ServerIdentityTest {
                 new ServerIdentity(settings, (before == null ? record : record.withCluster(before)).write(settings));
 
         String answer = identity.admit(
-                new ClusterGuard.Peer("peer", id(peer), peerGroups, known, !peer.equals("0.7")), ownGroups);
+                new ClusterGuard.Peer("peer", id(peer), peerGroups, known, !peer.equals("0.7"), false, false),
+                ownGroups);
 
         assertThat(Objects.requireNonNullElse(answer, "accepted"))
                 .contains(Objects.requireNonNullElse(refusal, "accepted"));
@@ -96,8 +97,8 @@ class ServerIdentityTest {
     @Test
     void laterGenerationIsStoredAndPassedOnToTheFormerMajority(@TempDir Path root) {
         ServerIdentity identity = identityIn(root, "a");
-        identity.admit(new ClusterGuard.Peer("peer", id("a2c"), true, true, true), true);
-        identity.admit(new ClusterGuard.Peer("peer", id("a1c"), true, true, true), true);
+        identity.admit(new ClusterGuard.Peer("peer", id("a2c"), true, true, true, false, false), true);
+        identity.admit(new ClusterGuard.Peer("peer", id("a1c"), true, true, true, false, false), true);
 
         ServerSettings settings = ServerSettings.builder(root).id("own").build();
         ServerIdentity restarted = new ServerIdentity(settings, Objects.requireNonNull(ServerRecord.read(settings)));
@@ -105,7 +106,7 @@ class ServerIdentityTest {
         assertThat(restarted.id()).isEqualTo(id("a"));
         assertThat(restarted.failure())
                 .contains("server own has data from before the recovery to cluster " + id("a2c"));
-        assertThat(restarted.admit(new ClusterGuard.Peer("peer", id("a"), true, true, true), true))
+        assertThat(restarted.admit(new ClusterGuard.Peer("peer", id("a"), true, true, true, false, false), true))
                 .startsWith("server peer has data from before the recovery to cluster " + id("a2c") + ";")
                 .endsWith("passed on by a server that has met that cluster");
     }
@@ -117,7 +118,7 @@ class ServerIdentityTest {
 
         assertThat(identity.admit(new ClusterGuard.Peer("b", id("a1c"), true, true, true, true, false), true))
                 .contains("a copy");
-        assertThat(identity.admit(new ClusterGuard.Peer("c", id("a1c"), true, true, true), true))
+        assertThat(identity.admit(new ClusterGuard.Peer("c", id("a1c"), true, true, true, false, false), true))
                 .contains("a copy");
         assertThat(identity.isStranger("b")).isFalse();
         identity.onRefused(
@@ -137,7 +138,7 @@ class ServerIdentityTest {
         identity.admit(new ClusterGuard.Peer("b", id("a1c"), true, true, true, false, true), true);
         assertThat(identity.failure()).isNull();
 
-        identity.admit(new ClusterGuard.Peer("b", id("a1c"), true, true, true), true);
+        identity.admit(new ClusterGuard.Peer("b", id("a1c"), true, true, true, false, false), true);
         assertThat(identity.failure()).isNotNull();
     }
 
@@ -146,7 +147,7 @@ class ServerIdentityTest {
         ServerIdentity identity = identityIn(root, "a");
         Path obstacle = Files.createDirectory(root.resolve(ServerRecord.NAME + SyncedFiles.TEMPORARY));
 
-        identity.admit(new ClusterGuard.Peer("peer", id("a1c"), true, true, true), true);
+        identity.admit(new ClusterGuard.Peer("peer", id("a1c"), true, true, true, false, false), true);
 
         assertThat(identity.failure()).isNotNull();
         assertThat(identity.record().laterCluster()).isNull();

@@ -28,7 +28,7 @@ class StatusPollTest {
 
     @Test
     void drainingEveryServerThatIsUpIsAWarning() {
-        var report = new ClusterStatus.Report(true, true, "", 0, 0, 0, -1, -1, List.of());
+        var report = new ClusterStatus.Report(true, true, "", 0, 0, 0, -1, -1, List.of(), List.of(), List.of(), false);
         var drained = new ClusterStatus.Server("a", "", "", true, false, 0, 0, 0, "", report);
 
         assertThat(StatusWarnings.of(new TreeMap<>(), List.of(drained, server("b", false)), 0))

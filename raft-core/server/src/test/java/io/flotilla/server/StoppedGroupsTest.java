@@ -7,23 +7,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.flotilla.CommandFailure;
-import io.flotilla.NodeHost;
-import io.flotilla.ReplicaRole;
-import io.flotilla.model.MemberRole;
-import io.flotilla.placement.ClusterView;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 class StoppedGroupsTest {
     @Test
@@ -100,48 +91,6 @@ class StoppedGroupsTest {
             assertThat(failed.health().unreadyGroups()).containsExactly(1L);
             cluster.server("c").ready(TIMEOUT).join();
         }
-    }
-
-    @Test
-    @Tag("long")
-    void serversWithoutTheCallAreJudgedByTheStatusOfTheirReplicas(@TempDir Path root) {
-        try (TestCluster cluster = new TestCluster(root, "orders", "a", "b", "c")) {
-            cluster.adjust = builder -> builder.groups(1);
-            cluster.startReady("a", "b", "c").awaitSettled();
-            cluster.throwing.addAll(List.of("a", "b", "c"));
-            var unused = cluster.client().sessions().propose(1, new byte[1], TIMEOUT);
-            NodeHost host = cluster.server("a").host();
-            StoppedGroups amongOld = new StoppedGroups(host, Set.of(), "unknown-to-all");
-            await().atMost(TIMEOUT).until(() -> !host.health().ready());
-            await().atMost(TIMEOUT).until(() -> {
-                amongOld.refresh();
-                return amongOld.isReady(host.health());
-            });
-        }
-    }
-
-    @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            value = {
-                "1 | state machine failed at or after index 7: java.lang.ArithmeticException: / by zero",
-                "0 | state machine failed at or after index 7: io.flotilla.statemachine.DamagedStateException: a.sst",
-                "0 | state machine failed at or after index 7: java.io.UncheckedIOException: RocksDB failed in /a",
-                "0 | the log is corrupt at or after index 7: a checksum"
-            })
-    void onlyAQuarantineByACommandCounts(int expected, String reason) {
-        var replica = new ClusterView.Replica(
-                "b",
-                MemberRole.VOTER,
-                MemberRole.VOTER,
-                false,
-                ReplicaRole.QUARANTINED,
-                6,
-                "quarantined: " + reason,
-                Duration.ZERO);
-        var view = new ClusterView(new TreeMap<>(), List.of(new ClusterView.Group(1, "", 1, 1, 7, List.of(replica))));
-        assertThat(StoppedGroups.failuresOf("b", view)).hasSize(expected);
-        assertThat(StoppedGroups.failuresOf("a", view)).isEmpty();
     }
 
     private static CompletableFuture<List<CommandFailure>> threw(long index) {

@@ -7,6 +7,5 @@ import org.jspecify.annotations.Nullable;
  * fails a client's call with {@code InvalidRequest}.
  *
  * @param <R> the answer: {@code Void}, or a type that {@link io.flotilla.json.JsonCodecs} lists
- * @since 0.10
  */
 public interface Command<R extends @Nullable Object> {}

@@ -10,8 +10,6 @@ import java.time.Instant;
  *
  * <p>A call's changes and its answer may have 512 KiB together, a message or an event 256 KiB, and its reads 16 MiB. A
  * method throws {@link IllegalArgumentException} beyond a limit, which fails a command with {@code InvalidRequest}.
- *
- * @since 0.10
  */
 public interface Context<S extends Record> extends View<S> {
     /** Returns the leader's wall clock at the start of this call, in whole milliseconds. It can go back. */

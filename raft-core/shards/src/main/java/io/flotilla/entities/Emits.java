@@ -10,8 +10,6 @@ import java.lang.annotation.Target;
  * Declares the events of an {@link Entity} whose records are not nested in it, as in {@code @Emits(Placed.class)}. The
  * schema test and {@link EventHandlers} see only declared events. An entity can still emit another one, and the server
  * then logs a warning.
- *
- * @since 0.11
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

@@ -13,7 +13,6 @@ import java.util.Optional;
  * <p>Prefer {@link EventHandlers} to {@link #sink}, which deletes every event that its handler passes over.
  *
  * @param raw has the event's unique id, its position and its JSON
- * @since 0.10
  */
 public record EmittedEvent(io.flotilla.shards.Event raw) {
     /** Handles one event. */
@@ -39,11 +38,7 @@ public record EmittedEvent(io.flotilla.shards.Event raw) {
         return raw.keyText().substring(raw.keyText().indexOf('/') + 1);
     }
 
-    /**
-     * Returns the event's unique id, which is the same in every delivery. Use it as an idempotency key.
-     *
-     * @since 0.11
-     */
+    /** Returns the event's unique id, which is the same in every delivery. Use it as an idempotency key. */
     public String id() {
         return raw.id();
     }

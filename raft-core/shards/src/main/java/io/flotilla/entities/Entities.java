@@ -20,8 +20,6 @@ import java.util.function.Supplier;
  *
  * <p>A service has either entities or a {@link PartitionMachine}, from its creation on. A later build may add kinds.
  * Immutable and thread safe.
- *
- * @since 0.10
  */
 public final class Entities implements Supplier<PartitionMachine> {
     private static final String LIST = ": list";
@@ -72,11 +70,7 @@ public final class Entities implements Supplier<PartitionMachine> {
         return describe().stream().filter(line -> !line.endsWith(LIST)).toList();
     }
 
-    /**
-     * Returns the sorted names of the lists in the {@link #schema}, whose lines are the same for a list and a set.
-     *
-     * @since 0.11
-     */
+    /** Returns the sorted names of the lists in the {@link #schema}, whose lines are the same for a list and a set. */
     public List<String> schemaLists() {
         return describe().stream()
                 .filter(line -> line.endsWith(LIST))

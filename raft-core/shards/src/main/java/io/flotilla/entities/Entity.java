@@ -41,7 +41,6 @@ import org.jspecify.annotations.Nullable;
  * message or a timer is then retried, with a growing pause.
  *
  * @param <S> the record of the state. Each change logs all of it, so keep a collection that grows in {@link Rows}
- * @since 0.10
  */
 public abstract class Entity<S extends Record> {
     protected Entity() {}

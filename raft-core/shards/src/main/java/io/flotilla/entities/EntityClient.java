@@ -40,8 +40,6 @@ import org.slf4j.LoggerFactory;
  * }</pre>
  *
  * <p>An id is not empty. With its kind and a slash, it has at most 255 bytes in UTF-8.
- *
- * @since 0.10
  */
 public final class EntityClient<E extends Entity<?>> {
     private static final Logger LOG = LoggerFactory.getLogger(EntityClient.class);

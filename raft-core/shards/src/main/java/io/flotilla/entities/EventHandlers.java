@@ -25,8 +25,6 @@ import java.util.Objects;
  *
  * <p>Pass this object itself to the service or the test kit: {@link #deliver} throws, because it could store no reply.
  * Immutable and thread safe, and not to be implemented by applications.
- *
- * @since 0.11
  */
 public interface EventHandlers extends EventSink {
     /** The highest {@linkplain Builder#concurrency concurrency}. */
@@ -89,7 +87,7 @@ public interface EventHandlers extends EventSink {
             });
         }
 
-        /** Until all servers run release 0.11, these events wait. */
+        /** Handles the events of this type, and sends each answer to the key that has emitted the event. */
         public <E extends Event> Builder reply(Class<E> type, Replier<? super E> replier) {
             Objects.requireNonNull(replier, "replier");
             return add(type, true, event -> replier.reply(event.decode(type), event));

@@ -9,8 +9,6 @@ import java.lang.annotation.Target;
 /**
  * Names an {@link Entity}. The name and a slash precede its ids in routing keys, and its index terms. So the name is
  * stored, and must never change.
- *
- * @since 0.10
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

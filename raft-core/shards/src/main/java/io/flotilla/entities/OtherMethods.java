@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Examines the methods of an entity that look like handlers, but are not named {@code on}. It refuses none, because an
- * entity of release 0.10 may have any.
+ * Examines the methods of an entity that look like handlers, but are not named {@code on}. It refuses none, because
+ * such a method may have another purpose.
  */
 final class OtherMethods {
     private static final Logger LOG = LoggerFactory.getLogger(Entities.class);

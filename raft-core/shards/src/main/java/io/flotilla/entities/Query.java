@@ -6,6 +6,5 @@ import org.jspecify.annotations.Nullable;
  * A record that asks an entity for an answer, and changes nothing. Its handler may run on any replica.
  *
  * @param <R> the answer, of a type that {@link io.flotilla.json.JsonCodecs} lists. A search leaves out a null answer
- * @since 0.10
  */
 public interface Query<R extends @Nullable Object> {}

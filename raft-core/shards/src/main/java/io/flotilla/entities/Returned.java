@@ -8,6 +8,5 @@ import io.flotilla.FlotillaException;
  *
  * @param id the receiver's id, without its kind
  * @param code the {@linkplain FlotillaException.Rejected#code code} of the rejection
- * @since 0.10
  */
 public record Returned<M>(M message, String id, String code) {}

@@ -15,8 +15,6 @@ import java.util.concurrent.ConcurrentHashMap;
  * <pre>{@code
  * static final Rows<Line> LINES = Rows.of("lines", Line.class);
  * }</pre>
- *
- * @since 0.10
  */
 public final class Rows<T extends Record> {
     /** The most rows that one {@link View#list} returns. */

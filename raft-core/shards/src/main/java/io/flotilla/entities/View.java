@@ -10,8 +10,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A read throws {@link FlotillaException.Unsupported} if a later build has stored something that this one would
  * misread. Let that exception pass. The key of a row has 1 to 255 bytes in UTF-8.
- *
- * @since 0.10
  */
 public interface View<S extends Record> {
     /** Returns the id, without the kind. */

@@ -1,7 +1,5 @@
 /**
  * Writes a sharded service as ordinary Java; see {@link io.flotilla.entities.Entity}. It needs {@code flotilla-json}.
- *
- * @since 0.10
  */
 @NullMarked
 package io.flotilla.entities;

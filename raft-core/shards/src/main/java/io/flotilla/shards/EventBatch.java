@@ -13,8 +13,7 @@ import java.util.function.BooleanSupplier;
  * @param cluster the cluster that delivers them, which changes with a restore or a recovery; empty on a bare host
  * @param shards calls this service, for example to pass an event on to another key. Its commands are checked, but not
  *     its access. They may use half of the reserve of a nearly full disk
- * @param cancellation see {@link #isCancelled}. Since 0.9
- * @since 0.8
+ * @param cancellation see {@link #isCancelled}
  */
 public record EventBatch(List<Event> events, Optional<ClusterId> cluster, Shards shards, BooleanSupplier cancellation) {
     public EventBatch {
@@ -29,8 +28,6 @@ public record EventBatch(List<Event> events, Optional<ClusterId> cluster, Shards
     /**
      * Whether the batch was given up: after its timeout, a change of leader, or a move of one of its keys. Another call
      * then delivers its events, even if this one succeeds, so start no further one. Does not block.
-     *
-     * @since 0.9
      */
     public boolean isCancelled() {
         return cancellation.getAsBoolean();

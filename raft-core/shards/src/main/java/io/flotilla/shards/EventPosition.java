@@ -9,10 +9,12 @@ import io.flotilla.FlotillaException;
  * @param history changes with a restore, a quorum repair and any other reconciliation, after which revisions can repeat
  * @param revision the revision of the command or timer that has emitted the event
  * @param ordinal rises within one revision
- * @since 0.9
  */
 public record EventPosition(long history, long revision, int ordinal) {
-    /** The position of an event that was emitted before all servers ran release 0.9. It is comparable to none. */
+    /**
+     * The position of an event that was emitted in format 2 of the shards, before release 0.9. It is comparable to
+     * none.
+     */
     public static final EventPosition UNKNOWN = new EventPosition(0, 0, 0);
 
     /**

@@ -11,8 +11,6 @@ import java.util.concurrent.CompletionStage;
  * <p>It runs on threads of its own, may block, and delays no command. Calls for different keys can overlap, so it
  * must be thread safe. If a call fails or exceeds {@link ShardService.Builder#sinkTimeout}, its events are delivered
  * again after a pause, in smaller batches. An event that keeps failing holds back only the later events of its key.
- *
- * @since 0.8
  */
 @FunctionalInterface
 public interface EventSink {
@@ -37,8 +35,6 @@ public interface EventSink {
     /**
      * Handles an event that the sink keeps refusing; see {@link ShardService.Builder#undeliverableEvents}. The sink's
      * threading rules apply.
-     *
-     * @since 0.9
      */
     @FunctionalInterface
     interface FailureHandler {

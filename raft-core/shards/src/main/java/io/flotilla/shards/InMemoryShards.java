@@ -61,8 +61,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It has the checks and limits of a server's state machine. A command that would stop its group is undone, and its
  * future fails with {@link io.flotilla.statemachine.CommandFailedException}. Thread safe.
- *
- * @since 0.8
  */
 public final class InMemoryShards {
     private static final long GROUP = Shards.MAP_GROUP + 1;
@@ -151,8 +149,6 @@ public final class InMemoryShards {
     /**
      * As {@link #of(PartitionMachine)}, for {@link io.flotilla.entities.Entities}. A handler that throws fails only its
      * call. A timer that fails is retried as the time advances, and a message by each {@link #deliverMessages}.
-     *
-     * @since 0.10
      */
     public static InMemoryShards of(Supplier<? extends PartitionMachine> machines) {
         return of(machines.get());
@@ -171,8 +167,6 @@ public final class InMemoryShards {
     /**
      * Sets the date that {@link Partition#now} returns, in whole milliseconds, and fires no timer. At first it is the
      * start of 2020 in UTC. {@link #advance} moves it too.
-     *
-     * @since 0.9
      */
     public synchronized void setNow(Instant date) {
         apply(new Step.SetClock(index + 1, 1, date.toEpochMilli()).encode());
@@ -210,7 +204,6 @@ public final class InMemoryShards {
      * @return how many have arrived or returned
      * @throws io.flotilla.statemachine.CommandFailedException if a message would stop its group
      * @throws IllegalStateException after a million messages, because their chain may never end
-     * @since 0.9
      */
     public synchronized int deliverMessages() {
         int delivered = 0;
@@ -277,8 +270,6 @@ public final class InMemoryShards {
      * Returns the bugs that no caller sees: the first 100 messages and timers of entities that have thrown anything but
      * {@code Rejected} or {@code Unsupported} since the last call. Each error names its key, and has that exception as
      * its cause.
-     *
-     * @since 0.10
      */
     public synchronized List<AssertionError> takeFailures() {
         List<AssertionError> taken = List.copyOf(failures);

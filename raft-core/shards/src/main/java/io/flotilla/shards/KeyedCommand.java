@@ -8,7 +8,6 @@ import org.jspecify.annotations.Nullable;
  *
  * @param key the routing key
  * @param requestId null for none. With an id, the command is safe to repeat after any outcome
- * @since 0.9
  */
 public record KeyedCommand<C>(String key, @Nullable String requestId, C command) {
     public KeyedCommand {

@@ -11,7 +11,6 @@ import java.util.List;
  * @param failures all other commands that the load has taken, in the order of the input
  * @param complete false if the load has stopped before the end of its input: after {@value #MAX_FAILURES} failures,
  *     or in an outage. It has then neither read nor sent the rest
- * @since 0.9
  */
 public record LoadReport<C>(long applied, List<Failure<C>> failures, boolean complete) {
     /** After this many failures, a load starts no further command. */

@@ -31,8 +31,6 @@ public interface PartitionMachine {
     /**
      * Handles a timer of {@link Partition#setTimer}, which is no longer pending. An exception goes to
      * {@link #onTimerFailure}. The default throws.
-     *
-     * @since 0.8
      */
     default void onTimer(String name, Partition partition) throws Exception {
         throw new IllegalStateException(getClass().getName() + " has set a timer; override onTimer");
@@ -49,17 +47,12 @@ public interface PartitionMachine {
      * does not return if this call writes, emits or sends anything, because that may be a refund.
      *
      * @throws Exception to quarantine the replica until its next start, as the default does
-     * @since 0.8
      */
     default Result onFailure(PartitionCommand command, Exception failure, Partition partition) throws Exception {
         throw failure;
     }
 
-    /**
-     * As {@link #onFailure}, for a timer. If it returns, the timer counts as fired.
-     *
-     * @since 0.8
-     */
+    /** As {@link #onFailure}, for a timer. If it returns, the timer counts as fired. */
     default void onTimerFailure(String name, Exception failure, Partition partition) throws Exception {
         throw failure;
     }
@@ -72,15 +65,10 @@ public interface PartitionMachine {
      * @param command read-only, and valid during the call
      * @param version the application version that the command says it needs; 0 for none
      * @throws Exception to refuse it with {@code InvalidRequest}; the client gets the message
-     * @since 0.8
      */
     default void checkCommand(ByteBuffer command, int version) throws Exception {}
 
-    /**
-     * As {@link #checkCommand}, for a query.
-     *
-     * @since 0.8
-     */
+    /** As {@link #checkCommand}, for a query. */
     default void checkQuery(ByteBuffer query) throws Exception {}
 
     /**
@@ -89,7 +77,6 @@ public interface PartitionMachine {
      *
      * @throws Exception to refuse the sender's command with {@code InvalidRequest}. A later build that throws for a
      *     pending message returns it to its sender
-     * @since 0.9
      */
     default void checkMessage(ByteBuffer message, int version) throws Exception {
         checkCommand(message, version);
@@ -102,7 +89,6 @@ public interface PartitionMachine {
      *
      * @return true if the message is handled. Otherwise this call's changes are undone, and the partition keeps the
      *     message for {@code flotilla events}, as with the default
-     * @since 0.9
      */
     default boolean onUndeliverable(ReturnedMessage message, Partition partition) throws Exception {
         return false;

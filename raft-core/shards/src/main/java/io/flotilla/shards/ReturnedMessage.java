@@ -9,7 +9,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
  * @param id unique, with digits and hyphens
  * @param to the routing key of the receiver
  * @param reason for people; do not let the state depend on its wording
- * @since 0.9
  */
 @SuppressWarnings("ArrayRecordComponent") // compare the arrays, not the records
 public record ReturnedMessage(String id, byte[] to, byte[] payload, String reason) {

@@ -29,12 +29,9 @@ import org.jspecify.annotations.Nullable;
  * answers are not from one point in time. Keys whose answer is null are left out, and so are those that the {@link
  * KeyAccess} denies to this client. A cursor shows a key and its sort key, but only one that the client may read.
  *
- * <p>Each page asks every group for up to {@link #limit} answers, so its work grows with the number of groups. All
- * servers must run release 0.9.
+ * <p>Each page asks every group for up to {@link #limit} answers, so its work grows with the number of groups.
  *
  * <p>Immutable and thread safe: each setting returns a new search. {@link #run} checks the settings.
- *
- * @since 0.9
  */
 public final class Search<Q, R> {
     private static final int DEFAULT_LIMIT = 100;
@@ -101,7 +98,6 @@ public final class Search<Q, R> {
      *
      * @param queries may throw {@link FlotillaException}, which fails the page
      * @param pages runs on the thread that completes a page, and must not block
-     * @since 0.10
      */
     public <P, A> Search<P, A> map(Function<P, Q> queries, Function<MatchPage<R>, MatchPage<A>> pages) {
         return new Search<>(shards, term, queries.andThen(encoder), decoder.andThen(pages), settings);

@@ -14,7 +14,6 @@ import org.jspecify.annotations.Nullable;
  * @param to the receiver of a message; otherwise empty
  * @param note the last error, which can have data of the application; empty if there is none
  * @param cursor where a page that ends with this item continues
- * @since 0.9
  */
 @SuppressWarnings("ArrayRecordComponent") // compare the arrays, not the records
 public record ShardItem(
@@ -41,8 +40,8 @@ public record ShardItem(
         /** A message's id, which its sender and its receiver keep briefly after the delivery, for deduplication. */
         MESSAGE_ID,
         /**
-         * A recent command, timer or message that took over a second. Since 0.10, also a key that took much of a busy
-         * group's time; its name is {@code busy}.
+         * A recent command, timer or message that took over a second. Also a key that took much of a busy group's time;
+         * its name is {@code busy}.
          */
         SLOW
     }

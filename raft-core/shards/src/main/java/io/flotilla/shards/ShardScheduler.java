@@ -25,20 +25,12 @@ public interface ShardScheduler {
     /** Runs a short task after at least {@code delayMs}, which may be 0, and never within this call. */
     void schedule(long delayMs, Runnable task);
 
-    /**
-     * Returns 64 random bits, which make ids unique across restores. A simulation can return seeded ones.
-     *
-     * @since 0.9
-     */
+    /** Returns 64 random bits, which make ids unique across restores. A simulation can return seeded ones. */
     default long random() {
         return new SecureRandom().nextLong();
     }
 
-    /**
-     * The wall clock, in milliseconds since 1970, from which {@link Partition#now} derives. It may jump.
-     *
-     * @since 0.9
-     */
+    /** The wall clock, in milliseconds since 1970, from which {@link Partition#now} derives. It may jump. */
     default long wallClockMs() {
         return System.currentTimeMillis();
     }

@@ -63,11 +63,7 @@ public final class Shards {
     /** The most keys of a {@link KeyPage}. */
     public static final int MAX_PAGE_KEYS = ShardLimits.MAX_PAGE_KEYS;
 
-    /**
-     * The most bytes, in UTF-8, of a request id, an index term or the name of a timer.
-     *
-     * @since 0.8
-     */
+    /** The most bytes, in UTF-8, of a request id, an index term or the name of a timer. */
     public static final int MAX_NAME_BYTES = Names.MAX_BYTES;
 
     /** For the calls that have no timeout among their arguments. */
@@ -157,7 +153,6 @@ public final class Shards {
      *
      * @param retention 1 s to 30 days; it is rounded up to seconds
      * @throws FlotillaException.InvalidRequest if that is out of range
-     * @since 0.8
      */
     public Shards withRetention(Duration retention) {
         if (retention.compareTo(Duration.ofSeconds(1)) < 0
@@ -179,7 +174,6 @@ public final class Shards {
      * blocks delays no other result while the executor has a free thread. Futures then complete in any order.
      *
      * @param executor a task that it rejects runs on the thread that has the result
-     * @since 0.10
      */
     public Shards withCallbacksOn(Executor executor) {
         return new Shards(
@@ -219,14 +213,13 @@ public final class Shards {
      * @param requestId 1 to {@value #MAX_NAME_BYTES} bytes in UTF-8; each key has its own ids
      * @return fails with {@code RequestIdReused} if the key has applied another command under this id, and with {@code
      *     Unsupported} unless the service is from {@link ShardService#builder}
-     * @since 0.8
      */
     public CompletableFuture<Result> propose(byte[] key, String requestId, byte[] command, Duration timeout) {
         Objects.requireNonNull(requestId, "requestId");
         return checked(() -> propose(key, requestId, 0, command, timeout));
     }
 
-    /** A command without an id or a version keeps the envelope of release 0.7. Throws for a bad argument. */
+    /** A command without an id or a version has the short envelope. Throws for a bad argument. */
     CompletableFuture<Result> propose(
             byte[] key, @Nullable String requestId, int version, byte[] command, Duration timeout) {
         long hash = hashOf(key);
@@ -286,7 +279,6 @@ public final class Shards {
      * @param from null for the first page, and then {@link MatchPage#next}
      * @param limit 1 to {@value #MAX_PAGE_KEYS}. A page exceeds it only by keys with the same hash as its last
      * @return fails with {@code LookupFailed}, which names the key, if a query throws or its answer is too large
-     * @since 0.8
      */
     public CompletableFuture<MatchPage<byte[]>> find(
             @Nullable String term, byte[] query, byte @Nullable [] from, int limit, Duration timeout) {
@@ -295,9 +287,7 @@ public final class Shards {
 
     /**
      * As {@link #find}, but a key whose query fails appears in {@link MatchPage#failures}, and the search continues
-     * after that key. A server of release 0.8 still fails the page.
-     *
-     * @since 0.9
+     * after that key.
      */
     public CompletableFuture<MatchPage<byte[]>> findReportingFailures(
             @Nullable String term, byte[] query, byte @Nullable [] from, int limit, Duration timeout) {
@@ -322,8 +312,6 @@ public final class Shards {
     /**
      * Begins a search of the keys that have an index term, in the order of their sort keys. Nothing is sent until
      * {@link Search#run}.
-     *
-     * @since 0.9
      */
     public Search<byte[], byte[]> search(String term) {
         return Search.of(this, term, query -> query, page -> page);
@@ -410,7 +398,6 @@ public final class Shards {
      * Ends the warning that a repair may have lost or repeated messages. A client needs the role administrator.
      *
      * @return the status afterwards
-     * @since 0.9
      */
     public CompletableFuture<ShardStatus> acknowledgeRepair(Duration timeout) {
         return handOver(admin().acknowledgeRepair(timeout));

@@ -14,8 +14,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A value outside its limits throws {@link IllegalArgumentException}, with the same effect as in a method of {@link
  * Partition}.
- *
- * @since 0.9
  */
 public final class SortKey implements Comparable<SortKey> {
     /** The most bytes of a sort key. */

@@ -15,8 +15,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The server that receives a client's command refuses it unless the codec can decode it. A committed command that a
  * replica cannot decode stops that replica, so let each new kind of command implement {@link VersionedCommand}.
- *
- * @since 0.8
  */
 public abstract class TypedPartitionMachine<C, Q, R> implements PartitionMachine {
     private final GroupCodec<C, Q, R> codec;
@@ -46,7 +44,6 @@ public abstract class TypedPartitionMachine<C, Q, R> implements PartitionMachine
      * @param from the partition of the current call
      * @throws IllegalArgumentException if the key is outside its limits, or the codec cannot encode and decode the
      *     message. If the current command does not catch that, it is undone, and its caller gets {@code InvalidRequest}
-     * @since 0.9
      */
     protected void send(Partition from, String to, C message) {
         byte[] key = Names.encode("the key of a receiver", Objects.requireNonNullElse(to, ""), OutsideLimits::new);

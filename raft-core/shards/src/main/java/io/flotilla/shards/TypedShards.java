@@ -31,8 +31,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A value that the codec cannot encode fails with {@code InvalidRequest}. A result that it cannot decode fails with
  * {@code ResultUnavailable}, and an answer with {@code LookupFailed}.
- *
- * @since 0.8
  */
 public final class TypedShards<C, Q, R> {
     /** The memory of a command in flight beyond its key and payload: headers, a usual request id, and objects. */
@@ -58,8 +56,6 @@ public final class TypedShards<C, Q, R> {
     /**
      * Returns a client whose bulk loads turn an entity's rejection into a result. They then neither count it as a
      * failure, nor hold back the later commands of its key.
-     *
-     * @since 0.10
      */
     public TypedShards<C, Q, R> loadingRejectionsAs(Function<FlotillaException.Rejected, R> result) {
         return new TypedShards<>(shards, codec, result);
@@ -89,11 +85,7 @@ public final class TypedShards<C, Q, R> {
                 .thenApply(page -> Failures.requireNone(page, "findReportingFailures"));
     }
 
-    /**
-     * As {@link Shards#findReportingFailures}.
-     *
-     * @since 0.9
-     */
+    /** As {@link Shards#findReportingFailures}. */
     public CompletableFuture<MatchPage<R>> findReportingFailures(
             @Nullable String term, Q query, byte @Nullable [] from, int limit, Duration timeout) {
         return Failures.checked(
@@ -101,11 +93,7 @@ public final class TypedShards<C, Q, R> {
                 .thenApply(this::decodePage);
     }
 
-    /**
-     * As {@link Shards#search}.
-     *
-     * @since 0.9
-     */
+    /** As {@link Shards#search}. */
     public Search<Q, R> search(String term) {
         return Search.of(shards, term, query -> encode(codec.queries(), query), this::decodePage);
     }
@@ -116,7 +104,6 @@ public final class TypedShards<C, Q, R> {
      * FlotillaException} of a page that fails, and {@code CancellationException} if the thread is interrupted.
      *
      * @param term null to export all keys that have rows
-     * @since 0.9
      */
     public Stream<MatchPage.Match<R>> stream(@Nullable String term, Q query) {
         return MatchStream.of(cursor -> find(term, query, cursor, Shards.MAX_PAGE_KEYS, Shards.DEFAULT_TIMEOUT));
@@ -124,8 +111,6 @@ public final class TypedShards<C, Q, R> {
 
     /**
      * As {@link #proposeAll(Iterable, int, Duration, BiConsumer)}, with 30 s for each command. It drops the results.
-     *
-     * @since 0.9
      */
     public LoadReport<C> proposeAll(Iterable<? extends KeyedCommand<C>> commands, int window) {
         return proposeAll(commands, window, Shards.DEFAULT_TIMEOUT, (command, result) -> {});
@@ -149,7 +134,6 @@ public final class TypedShards<C, Q, R> {
      * @param onResult gets each command that has a result
      * @throws FlotillaException.InvalidRequest if the window or the timeout is out of range
      * @throws java.util.concurrent.CancellationException if the thread is interrupted
-     * @since 0.9
      */
     public LoadReport<C> proposeAll(
             Iterable<? extends KeyedCommand<C>> commands,
@@ -159,20 +143,12 @@ public final class TypedShards<C, Q, R> {
         return load(commands.iterator(), window, timeout, onResult);
     }
 
-    /**
-     * As {@link #proposeAll(Iterable, int)}, for a stream, which the caller closes.
-     *
-     * @since 0.9
-     */
+    /** As {@link #proposeAll(Iterable, int)}, for a stream, which the caller closes. */
     public LoadReport<C> proposeAll(Stream<? extends KeyedCommand<C>> commands, int window) {
         return proposeAll(commands, window, Shards.DEFAULT_TIMEOUT, (command, result) -> {});
     }
 
-    /**
-     * As {@link #proposeAll(Iterable, int, Duration, BiConsumer)}, for a stream, which the caller closes.
-     *
-     * @since 0.9
-     */
+    /** As {@link #proposeAll(Iterable, int, Duration, BiConsumer)}, for a stream, which the caller closes. */
     public LoadReport<C> proposeAll(
             Stream<? extends KeyedCommand<C>> commands,
             int window,

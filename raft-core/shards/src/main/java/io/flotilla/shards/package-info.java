@@ -5,8 +5,6 @@
  * <p>The subpackages are internal. Each uses only those after it: {@code host}, {@code move}, {@code repair}, {@code
  * events}, {@code messages}, {@code machine}, {@code partition}, {@code client}, {@code format}. A client needs neither
  * RocksDB nor the server.
- *
- * @since 0.7
  */
 @NullMarked
 package io.flotilla.shards;

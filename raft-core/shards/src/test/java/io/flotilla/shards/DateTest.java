@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.shards.Scripts.Script;
-import io.flotilla.shards.repair.Adoption;
+import io.flotilla.shards.format.ShardState;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -112,7 +112,7 @@ class DateTest extends ScriptedCluster {
         cluster.stage.runFor(3_000);
         assertThat(List.of(dated, sorted)).noneMatch(CompletableFuture::isDone);
 
-        cluster.stateFormat = Adoption.STATE_FORMAT;
+        cluster.stateFormat = ShardState.NEWEST_FORMAT;
         for (String id : HOSTS) {
             cluster.crash(id);
             cluster.start(id);

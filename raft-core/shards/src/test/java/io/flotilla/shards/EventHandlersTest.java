@@ -18,7 +18,7 @@ import io.flotilla.entities.Message;
 import io.flotilla.entities.Query;
 import io.flotilla.entities.View;
 import io.flotilla.shards.format.Opcode;
-import io.flotilla.shards.repair.Adoption;
+import io.flotilla.shards.format.ShardState;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -225,15 +225,15 @@ class EventHandlersTest extends ShardFaults {
     }
 
     @Test
-    void replyingHandlerWaitsUntilAllServersHaveFormat5() {
+    void replyingHandlerWaitsUntilItsGroupHasFormat5() {
         cluster.stateFormat = 4;
         EntityClient<Bill> bills = start(charging());
         cluster.await(bills.call("a", new Bill.Send(false)));
         cluster.stage.runFor(40_000);
         assertThat(charges).isZero();
-        assertThat(warnings()).contains("needs release 0.11 on all servers");
+        assertThat(warnings()).contains("is not in format 5 yet");
 
-        cluster.stateFormat = Adoption.STATE_FORMAT;
+        cluster.stateFormat = ShardState.NEWEST_FORMAT;
         deploy(charging());
         assertThat(repliesOf(bills, "a")).hasSize(1);
     }

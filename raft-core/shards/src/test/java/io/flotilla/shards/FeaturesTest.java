@@ -10,11 +10,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.ClientAccess;
 import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
-import io.flotilla.model.GroupFeatures;
 import io.flotilla.shards.Scripts.Script;
-import io.flotilla.shards.format.Features;
 import io.flotilla.shards.format.FindQuery;
-import io.flotilla.shards.format.RowKeys;
+import io.flotilla.shards.format.ShardState;
 import io.flotilla.shards.machine.MemoryStore;
 import io.flotilla.shards.machine.Step;
 import io.flotilla.shards.partition.EventTable;
@@ -251,82 +249,46 @@ class FeaturesTest {
     }
 
     @Test
-    void serviceWithoutFeaturesUndoesTheirCommandsAndKeepsItsFormat() {
-        cluster.features = Features.OFF;
+    void commandsThatFormat1UndoesApplyOnceWhenTheServiceHasRaisedItself() {
+        cluster.stateFormat = 1;
         cluster.machines = Scripts.Forgiving::new;
         cluster.bootstrap();
         run("k", "put a");
         byte[] before = dump();
 
-        for (String script : List.of("put b;index t", "put b;timer t 1", "put b;quietly", "put b;throw")) {
-            assertThatThrownBy(() -> run("k", script)).hasCauseInstanceOf(FlotillaException.Unsupported.class);
+        List<CompletableFuture<String>> waiting = new ArrayList<>();
+        for (String script : List.of("put b;index t", "put b;timer emit_e 1", "put b;quietly")) {
+            waiting.add(typed().propose("k", new Script(script), TIMEOUT));
         }
-        assertThatThrownBy(() -> cluster.await(typed().propose("k", "id", new Script("put b"), TIMEOUT)))
-                .hasMessageContaining("adoptFeaturesAt");
-
-        assertThat(dump()).isEqualTo(before);
-        assertThat(Objects.requireNonNull(MemoryStore.decode(before).get(RowKeys.state()))[0])
-                .isEqualTo((byte) 1);
-        var membership = cluster.await(cluster.stage.host("h1").groups().membership(FIRST, TIMEOUT))
-                .membership();
-        assertThat(membership.features().supports(GroupFeatures.TIME)).isFalse();
-    }
-
-    @Test
-    void replicaStopsAtACommandThatAnOlderMemberAppliesWithoutItsFeatures() {
-        cluster.features = Features.OFF;
-        cluster.bootstrap();
-        String upgraded = upgradedVoter();
-        cluster.besideRelease07 = upgraded;
-        assertThatThrownBy(() -> cluster.await(typed().propose("k", "id", new Script("index t"), TIMEOUT)))
-                .hasCauseInstanceOf(FlotillaException.Unsupported.class);
-        cluster.stage.runFor(1_000);
-        assertThat(cluster.stage.host(upgraded).groups().commandFailures())
-                .as("release 0.7 refuses a request id too")
-                .isEmpty();
-
-        var unused = typed().propose("k", new Script("put a;index t"), TIMEOUT);
-        cluster.stage.runFor(1_000);
-
-        assertThat(cluster.stage.host(upgraded).groups().commandFailures())
-                .singleElement()
-                .matches(failure -> failure.detail().contains("runs release 0.7"));
-    }
-
-    @Test
-    void existingServiceEnablesNothingUnlessItNamesAVersion() {
-        cluster.features = Features.OFF;
-        cluster.applicationVersion = 1;
-        cluster.bootstrap();
-        requireVersion(1);
-        cluster.features = Features.NEW_SERVICE;
-        HOSTS.forEach(this::restart);
-        resize(2);
+        waiting.add(typed().propose("k", "id", new Script("put b"), TIMEOUT));
         cluster.stage.runFor(5_000);
+        assertThat(waiting).noneMatch(CompletableFuture::isDone);
+        assertThat(dump()).isEqualTo(before);
+        assertThat(MemoryStore.decode(before).state().format()).isEqualTo(1);
 
-        assertThat(cluster.awaitSettled().groups()).allMatch(group -> group.hidden() == null);
+        cluster.stateFormat = ShardState.NEWEST_FORMAT;
+        waiting.forEach(cluster::await);
+        HOSTS.forEach(this::restart);
+
+        assertThat(run("k", "put c")).isEqualTo("abbbbc");
+        assertThat(MemoryStore.decode(dump()).state().format()).isEqualTo(4);
     }
 
     @Test
-    void adoptionWaitsForTheVersionAndForEveryServer() {
-        cluster.features = Features.OFF;
-        cluster.applicationVersion = 2;
+    void oldServiceRaisesItselfWithoutACallWhileAServerIsDown() {
+        cluster.stateFormat = 1;
         cluster.bootstrap();
-        run("k", "put a");
-        cluster.features = new Features(2);
-        List.of("h1", "h2", "h3").forEach(this::restart);
-        assertThatThrownBy(() -> run("k", "emit e")).hasCauseInstanceOf(FlotillaException.Unsupported.class);
+        KEYS.forEach(key -> run(key, "put a"));
+        resize(3);
+        HOSTS.forEach(cluster::crash);
 
-        cluster.await(cluster.stage.host("h1").groups().transferLeadership(FIRST, upgradedVoter(), TIMEOUT));
-        requireVersion(2);
-        CompletableFuture<String> waiting = typed().propose("k", new Script("put b;emit e"), TIMEOUT);
-        cluster.stage.runFor(12_000);
-        assertThat(waiting).isNotDone();
-        assertThat(problems()).contains("are not enabled, because server h4");
+        cluster.stateFormat = ShardState.NEWEST_FORMAT;
+        List.of("h1", "h2", "h3").forEach(cluster::start);
+        cluster.stage.runFor(30_000);
 
-        restart("h4");
-        assertThat(cluster.await(waiting)).isEqualTo("ab");
-        assertThat(cluster.stage.runUntil(() -> events.size() == 1, 5_000)).isTrue();
+        assertThat(hidden()).hasSize(3);
+        assertThat(cluster.await(cluster.service("h1").holdDeliveries(TIMEOUT))).isPresent();
+        assertThat(KEYS).allMatch(key -> run(key, "put b").equals("ab"));
     }
 
     @Test
@@ -388,22 +350,6 @@ class FeaturesTest {
         cluster.crash(id);
         cluster.start(id);
         cluster.stage.runFor(5_000);
-    }
-
-    private void requireVersion(int version) {
-        cluster.await(cluster.stage.host("h1").groups().requireVersion(FIRST, version, TIMEOUT));
-    }
-
-    private String upgradedVoter() {
-        return cluster
-                .await(cluster.stage.host("h1").groups().membership(FIRST, TIMEOUT))
-                .membership()
-                .voters()
-                .values()
-                .stream()
-                .filter(id -> !id.equals("h4"))
-                .findFirst()
-                .orElseThrow();
     }
 
     private byte[] dump() {

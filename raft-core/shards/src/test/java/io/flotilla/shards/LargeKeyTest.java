@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.shards.Scripts.Script;
-import io.flotilla.shards.repair.Adoption;
+import io.flotilla.shards.format.ShardState;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -77,7 +77,7 @@ class LargeKeyTest extends ScriptedCluster {
         cluster.bootstrap();
         run("big", "fill 300000");
         cluster.stage.runFor(5_000);
-        cluster.stateFormat = Adoption.STATE_FORMAT;
+        cluster.stateFormat = ShardState.NEWEST_FORMAT;
         for (String id : ShardStage.HOSTS) {
             cluster.crash(id);
             cluster.start(id);

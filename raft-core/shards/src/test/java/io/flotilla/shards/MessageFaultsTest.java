@@ -17,9 +17,9 @@ import io.flotilla.shards.format.Delivery;
 import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.Settlement;
+import io.flotilla.shards.format.ShardState;
 import io.flotilla.shards.machine.Step;
 import io.flotilla.shards.partition.HiddenTotals;
-import io.flotilla.shards.repair.Adoption;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -228,23 +228,18 @@ class MessageFaultsTest extends ScriptedCluster {
     }
 
     @Test
-    void messagesWaitUntilEveryServerSupportsFormat3() {
+    void messagesWaitUntilTheirGroupHasFormat3() {
         cluster.stateFormat = 2;
         cluster.bootstrap();
         run("a", "emit old");
-        cluster.stateFormat = Adoption.STATE_FORMAT;
-        for (String id : List.of("h1", "h2", "h3")) {
-            restart(id);
-            cluster.stage.runFor(5_000);
-        }
         CompletableFuture<String> waiting = typed().propose("a", new Script("put 1;emit new;send b put_2"), TIMEOUT);
         cluster.stage.runFor(40_000);
         assertThat(waiting).isNotDone();
         assertThat(cluster.await(cluster.service("h1").holdDeliveries(TIMEOUT))).isEmpty();
         assertThat(HOSTS.stream().flatMap(id -> cluster.service(id).health.warnings().stream()))
-                .anyMatch(line -> line.contains("server h4 runs an earlier release"));
+                .anyMatch(line -> line.contains("messages and consistent backups are not enabled"));
 
-        restart("h4");
+        cluster.stateFormat = ShardState.NEWEST_FORMAT;
         assertThat(cluster.await(waiting)).isEqualTo("1");
         cluster.stage.runFor(5_000);
         assertThat(read("b")).isEqualTo("2");
@@ -258,24 +253,18 @@ class MessageFaultsTest extends ScriptedCluster {
     }
 
     @Test
-    void rejectedMessagesReturnOnlyOnceEveryServerSupportsFormat4() {
+    void rejectedMessagesReturnOnlyInFormat4() {
         cluster.machines = Scripts.Rejecting::new;
         cluster.stateFormat = 3;
         cluster.bootstrap();
-        cluster.stateFormat = Adoption.STATE_FORMAT;
-        for (String id : List.of("h1", "h2", "h3")) {
-            restart(id);
-            cluster.stage.runFor(5_000);
-        }
         resize(3);
         run("a", "send b throw");
         cluster.stage.runFor(40_000);
         assertThat(read("a")).as("as in release 0.9").isEmpty();
         assertThat(HOSTS.stream().flatMap(id -> cluster.service(id).health.warnings().stream()))
-                .contains("rejected messages do not return yet, because server h4 runs an earlier release than 0.10;"
-                        + " upgrade it");
+                .anyMatch(line -> line.startsWith("rejected messages do not return yet, because"));
 
-        restart("h4");
+        cluster.stateFormat = ShardState.NEWEST_FORMAT;
         cluster.stage.runFor(10_000);
         cluster.crash("h3");
         resize(4);

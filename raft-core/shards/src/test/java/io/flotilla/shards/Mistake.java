@@ -118,10 +118,7 @@ enum Mistake {
     HOLD_IS_NOT_CHECKED(Bank.CUT, 2),
 
     /** A reconciliation does not record its doubt. */
-    RESOLVE_HIDES_REPAIR(Bank.WARNS, 4),
-
-    /** A group turns on format 3 with its features, without a look at the servers. */
-    ENABLE_ALSO_UPGRADES(ShardRun.EARLY_FORMAT, 1);
+    RESOLVE_HIDES_REPAIR(Bank.WARNS, 4);
 
     /** A part of the message of the check that must fail. */
     final String invariant;
@@ -187,8 +184,6 @@ enum Mistake {
             change(store, state -> state.holds = holds);
         } else if (this == RESOLVE_HIDES_REPAIR && kind == Opcode.RESOLVE.code()) {
             change(store, state -> state.inDoubt = false);
-        } else if (this == ENABLE_ALSO_UPGRADES && kind == Opcode.ENABLE.code()) {
-            change(store, state -> new Step.Upgrade(state.move, 1, 1).apply(state, command, store, hidden));
         } else if (this == RELEASE_IS_NOT_FENCED && kind == Opcode.DELIVER.code()) {
             long fence = HiddenTotals.read(store).fence;
             store.delete(HiddenKeys.releaseSlot((int) (fence % ReleaseLog.SLOTS)));

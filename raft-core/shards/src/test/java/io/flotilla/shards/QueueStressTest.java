@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.ReplicaRole;
-import io.flotilla.shards.format.Features;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -242,7 +241,6 @@ class QueueStressTest extends ScriptedCluster {
 
     @Test
     void hostChecksItsOwnCommands() {
-        cluster.features = Features.OFF;
         cluster.bootstrap();
         assertThatThrownBy(() -> cluster.await(cluster.on("h1").propose(bytes("k"), new byte[1], TIMEOUT)))
                 .hasCauseInstanceOf(FlotillaException.InvalidRequest.class);

@@ -31,7 +31,6 @@ record RestoreEpisode(ShardRun run, ShardStage cluster, Workload workload, Featu
             cluster.await(cluster.on("h1").acknowledgeRepair(TIMEOUT)); // a backup keeps an earlier warning
             long startMs = cluster.stage.nowMs();
             Map<Long, Path> exports = export(cluster, directory);
-            restored.features = cluster.features;
             restored.applicationVersion = cluster.applicationVersion;
             FeatureChecks next = checks.continueIn(restored);
             Bank restoredBank = bank.continueIn(restored);

@@ -15,13 +15,11 @@ import io.flotilla.rocksdb.RocksDbMetric;
 import io.flotilla.rocksdb.TinyFilters;
 import io.flotilla.rocksdb.WriteView;
 import io.flotilla.shards.format.Envelope;
-import io.flotilla.shards.format.Features;
 import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.ShardState;
 import io.flotilla.shards.machine.MemoryStore;
-import io.flotilla.shards.repair.Adoption;
 import io.flotilla.sim.Stage;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
@@ -39,19 +37,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
 /**
- * One seed: resizes under load, crashes, partitions, late steps, replica moves, backups and quorum repairs.
- * One seed in four starts like a service of release 0.7, and adopts the features of {@link FeatureLists} later. Another
- * starts like one of release 0.8.
+ * One seed: resizes under load, crashes, partitions, late steps, replica moves, backups and quorum repairs. Three seeds
+ * in four start in an old format, 1, 2 or 3, whose log the replicas later replay.
  */
 final class ShardRun {
     /** Only entities use format 5. */
     private static final int NEWEST_FORMAT = 4;
 
     static final Duration SHORT = Duration.ofSeconds(5);
-    static final String EARLY_FORMAT = "a new format beside an older host";
     static final String EQUAL_HASHES = "replicas with and without filters have equal state hashes";
     private static final int ROUNDS = 24;
-    private static final int ADOPTED_VERSION = 2;
     private static final String UNEQUAL = "unequal hashes";
     private static final String STALE = "stale hot key";
 
@@ -82,9 +77,6 @@ final class ShardRun {
     /** The attempts and settlements of the relays, and the entries that fire timers. */
     private final List<Sent> deliveries = new ArrayList<>();
 
-    /** Whether some host is like one of an earlier release. */
-    private boolean hasOldHost;
-
     private boolean usesMessages;
     private boolean inMemory = true;
     private boolean faults = true;
@@ -103,12 +95,10 @@ final class ShardRun {
         this.stage = cluster.stage;
         this.workload = new Workload(cluster.scheduler, random.split());
         this.features = new FeatureChecks(cluster, workload, random.split(), this::count);
-        cluster.features = adoptsLater() ? Features.OFF : Features.NEW_SERVICE;
-        workload.usesFeatures = !adoptsLater();
+        workload.usesFeatures = oldFormat() >= 2;
         this.bank = new Bank(cluster, random.split(), this::count);
-        hasOldHost = oldFormat() < NEWEST_FORMAT;
         cluster.stateFormat = oldFormat();
-        usesMessages = !adoptsLater() && oldFormat() >= 3;
+        usesMessages = oldFormat() >= 3;
         features.echoes = usesMessages;
         workload.hasSortKeys = usesMessages;
         cluster.around = this::update;
@@ -185,13 +175,9 @@ final class ShardRun {
         return seed % 5 == 0;
     }
 
-    private boolean adoptsLater() {
-        return seed % 4 == 3;
-    }
-
-    /** The newest format of the hosts at the start: that of release 0.8, of 0.9, or today's. */
+    /** The format of the groups at the start: today's, or that of release 0.8, 0.9 or 0.7. */
     private int oldFormat() {
-        return seed % 4 == 1 ? 2 : seed % 4 == 2 ? 3 : Adoption.STATE_FORMAT;
+        return List.of(NEWEST_FORMAT, 2, 3, 1).get((int) (seed % 4));
     }
 
     private void runRounds() {
@@ -207,9 +193,7 @@ final class ShardRun {
                 var unused = cluster.on(pick(cluster.up())).startResize(1 + random.nextInt(6), SHORT);
             }
             stage.runFor(random.nextInt(600));
-            if (adoptsLater() && round == ROUNDS / 3) {
-                adoptFeatures();
-            } else if (hasOldHost && round == ROUNDS / 3) {
+            if (oldFormat() < NEWEST_FORMAT && round == ROUNDS / 3) {
                 upgrade();
             }
             features.refusedKey = round >= ROUNDS / 2 ? Workload.KEYS.get((int) (seed % 10)) : "";
@@ -219,7 +203,6 @@ final class ShardRun {
             features.check();
             workload.checkCalls();
             bank.check();
-            assertThat(reached).doesNotContainKey(EARLY_FORMAT);
             checkHotKey();
         }
         fillDisks();
@@ -305,47 +288,20 @@ final class ShardRun {
     }
 
     /**
-     * A rolling upgrade during a resize. The first commands with features may arrive before their groups are enabled.
+     * All hosts restart on old data, replay their logs, and raise the format by themselves. Calls that need the new
+     * format arrive before their groups have it.
      */
-    private void adoptFeatures() {
-        heal();
-        cluster.features = new Features(ADOPTED_VERSION);
-        for (String id : HOSTS) {
-            cluster.crash(id);
-            start(id);
-            stage.runFor(random.nextInt(1_000));
-        }
-        workload.usesFeatures = true;
-        usesMessages = true;
-        requireVersion();
-        count("adoption");
-    }
-
-    /** A rolling upgrade from release 0.8 or 0.9. Transfers arrive before their groups have the new format. */
     private void upgrade() {
         heal();
-        cluster.stateFormat = Adoption.STATE_FORMAT;
+        stopAll();
+        cluster.stateFormat = ShardState.NEWEST_FORMAT;
+        workload.usesFeatures = true;
+        usesMessages = true;
         for (String id : HOSTS) {
-            cluster.crash(id);
-            hasOldHost = !id.equals(HOSTS.get(HOSTS.size() - 1));
             start(id);
-            usesMessages = true;
             stage.runFor(random.nextInt(2_000));
         }
         count("upgrade from format " + oldFormat());
-    }
-
-    /** Does what the servers do after {@code flotilla require-version}, also after a repair. */
-    private void requireVersion() {
-        for (String id : cluster.up()) {
-            NodeHost host = stage.host(id);
-            for (long group : shardGroupsOf(host)) {
-                var unused = host.groups().requireVersion(group, ADOPTED_VERSION, SHORT);
-            }
-        }
-        if (faults) {
-            cluster.scheduler.schedule(2_000, this::requireVersion);
-        }
     }
 
     /** The sink stays down during a resize and a backup. Health must say so, and no key may wait. */
@@ -451,9 +407,6 @@ final class ShardRun {
         if (step && bytes[0] != Opcode.DELIVERED.code() && !delivery) {
             ShardState state = ShardState.decode(store.get(RowKeys.state()));
             owners.onStep(group, command, state);
-            if (hasOldHost && state.format() > oldFormat()) {
-                count(EARLY_FORMAT);
-            }
         }
         if (bytes[0] == Opcode.RESOLVE.code() || command.index() % (inMemory ? 50 : 500) == 0) {
             features.checkTables(group, store);

@@ -13,17 +13,16 @@ import io.flotilla.rocksdb.ReadView;
 import io.flotilla.rocksdb.RocksDbStateMachine;
 import io.flotilla.rocksdb.RocksDbStores;
 import io.flotilla.rocksdb.TinyFilters;
-import io.flotilla.shards.format.Features;
 import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.ShardLimits;
 import io.flotilla.shards.format.ShardState;
 import io.flotilla.shards.host.ClusterFacts;
 import io.flotilla.shards.machine.MemoryReplica;
-import io.flotilla.shards.repair.Adoption;
 import io.flotilla.sim.Setting;
 import io.flotilla.sim.Shape;
 import io.flotilla.sim.Stage;
+import io.flotilla.statemachine.Result;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,7 +30,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -71,7 +69,6 @@ final class ShardStage {
     Function<String, PartitionMachine> machinesOf = id -> machines.get();
 
     ObservedMachine.AroundPreparing aroundPreparing = (group, batch, store, prepare) -> prepare.run(batch, store);
-    Features features = Features.NEW_SERVICE;
 
     @Nullable
     EventSink sink;
@@ -83,13 +80,11 @@ final class ShardStage {
     /** The hosts that have no descriptors to spare. */
     final Set<String> fewDescriptors = new TreeSet<>();
 
-    /** The host that takes all others for release 0.7; empty for none. */
-    String besideRelease07 = "";
     /** Ends {@link #awaitSettled} early. A planted mistake can stop a move for good, which takes long to simulate. */
     BooleanSupplier abandoned = () -> false;
 
-    /** The newest state format that a host offers when it starts. */
-    int stateFormat = Adoption.STATE_FORMAT;
+    /** The groups stay in this format until a test raises the number; see {@link OldFormat}. */
+    int stateFormat = ShardState.NEWEST_FORMAT;
 
     /** Whether the replica that has last begun a delivery had format 4. */
     boolean receiverHasFormat4;
@@ -103,6 +98,7 @@ final class ShardStage {
     /** Draws the epochs. */
     SplittableRandom ids;
 
+    private final OldFormat oldFormat = new OldFormat();
     private final Map<String, ShardService> running = new TreeMap<>();
     private final Map<String, RocksDbStores> databases = new TreeMap<>();
 
@@ -133,7 +129,9 @@ final class ShardStage {
                     .sinkTimeout(SINK_TIMEOUT)
                     .scheduler(time);
             builder.limits = limits;
-            return new ShardService(this.adjust.apply(sink == null ? builder : builder.sink(sink)), features);
+            return this.adjust
+                    .apply(sink == null ? builder : builder.sink(sink))
+                    .build();
         };
         stage.configure((id, config) -> config.placement(true)
                 .applicationVersion(Math.max(applicationVersion, service(id).applicationVersion()))
@@ -184,13 +182,7 @@ final class ShardStage {
                 : need.descriptors() > 0 && fewDescriptors.contains(id) ? "no descriptors" : "";
         running.put(id, own[0]);
         NodeHost host = stage.start(id);
-        own[0].attach(
-                host,
-                new ClusterFacts(
-                        () -> 0,
-                        Optional::empty,
-                        other -> id.equals(besideRelease07) && !id.equals(other),
-                        stateFormat));
+        own[0].attach(host, ClusterFacts.BARE_HOST);
         own[0].createMap();
         var unused = host.groups().startAllAsync(own[0]::factory);
     }
@@ -273,7 +265,8 @@ final class ShardStage {
                         receiverHasFormat4 =
                                 ShardState.decode(store.get(RowKeys.state())).isFormat4();
                     }
-                    return update.call();
+                    Result skipped = oldFormat.skip(stateFormat, group, command, store);
+                    return skipped == null ? update.call() : skipped;
                 }),
                 (g, query, store, right) -> afterLookup.answer(g, query, store, right),
                 (g, batch, store, prepare) -> aroundPreparing.prepare(g, batch, store, prepare),

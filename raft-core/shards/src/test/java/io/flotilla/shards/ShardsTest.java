@@ -31,8 +31,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** The public API on simulated hosts. */
 class ShardsTest {
@@ -274,23 +272,19 @@ class ShardsTest {
         cluster.await(resize);
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
+    @Test
     @Tag("slow")
-    @SuppressWarnings("deprecation") // the constructors of release 0.7 must keep working
-    void runsOnRocksDb(boolean asRelease07, @TempDir Path directory) {
+    void runsOnRocksDb(@TempDir Path directory) {
         cluster.useRocksDb(directory);
-        cluster.services = (id, time) -> asRelease07
-                ? new ShardService(cluster.databases(id), Lists::new, 1, time)
-                : ShardService.builder(cluster.databases(id), Lists::new)
-                        .scheduler(time)
-                        .build();
+        cluster.services = (id, time) -> ShardService.builder(cluster.databases(id), Lists::new)
+                .scheduler(time)
+                .build();
         try {
             Shards shards = cluster.bootstrap().on("h1");
             Workload.KEYS.forEach(key -> write(shards, key, key.repeat(3_000)));
             assertThat(cluster.await(shards.resize(2, TIMEOUT)).groups())
                     .allMatch(group -> group.bytes() > 100_000)
-                    .allMatch(group -> (group.hidden() == null) == asRelease07);
+                    .allMatch(group -> group.hidden() != null);
             assertThat(Workload.KEYS).allMatch(key -> cluster.read(shards, key).equals(key.repeat(3_000)));
             assertThat(cluster.await(shards.keys(null, 1_000, TIMEOUT)).keys()).hasSizeBetween(10, 50);
         } finally {

@@ -22,7 +22,7 @@ class SinkCallsTest {
     private static final Duration TIMEOUT = Duration.ofMillis(1);
 
     private final Shards shards = InMemoryShards.of(new Lists()).shards();
-    private final List<Event> events = List.of(new Event("1", new byte[1], new byte[0]));
+    private final List<Event> events = List.of(new Event("1", new byte[1], new byte[0], EventPosition.UNKNOWN));
 
     @Test
     void lateCallIsInterrupted() throws InterruptedException {
@@ -70,7 +70,7 @@ class SinkCallsTest {
         assertThat(calls.deliver(events, shards, blocked, () -> false).join().failure())
                 .contains("still block");
         assertThat(calls.deliver(
-                                List.of(new Event("2", new byte[1], new byte[1])),
+                                List.of(new Event("2", new byte[1], new byte[1], EventPosition.UNKNOWN)),
                                 shards,
                                 new AtomicInteger(),
                                 () -> false)

@@ -31,8 +31,6 @@ import org.springframework.core.io.ResourceLoader;
  *
  * <p>The context owns the server or client. It closes it after the web server has stopped, and after the beans that
  * depend on it.
- *
- * @since 0.9
  */
 @AutoConfiguration
 @ConditionalOnMissingBean(Shards.class)

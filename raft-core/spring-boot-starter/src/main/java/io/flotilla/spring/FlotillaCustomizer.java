@@ -8,8 +8,6 @@ import io.flotilla.shards.ShardService;
  * A bean that sets the options that have no property. The starter calls all such beans once, in their order, on the
  * thread that starts the context, and after it has applied the properties. A method must not keep its builder. An
  * exception fails the start.
- *
- * @since 0.9
  */
 public interface FlotillaCustomizer {
     /** Adjusts a server's service, such as the timeout of its sink. */

@@ -28,8 +28,6 @@ import org.springframework.core.annotation.AliasFor;
  *
  * <p>Each context has its own service, which starts empty. Spring reuses a context for tests with the same
  * configuration, unless they have {@code DirtiesContext}. The test of a client needs the beans of its service too.
- *
- * @since 0.10
  */
 @Documented
 @Inherited

@@ -9,8 +9,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * The time of a {@link FlotillaTest}. Timers, messages and events wait until the test calls this bean, and then run on
  * the calling thread. The date starts at 2020-01-01 in UTC; {@link InMemoryShards#setNow} changes it. Thread safe.
- *
- * @since 0.10
  */
 public final class TestClock {
     private final InMemoryShards memory;

@@ -65,7 +65,9 @@ public final class PeerLink {
     /** Whether {@link #measureControl} may have work. It spares a quiet link the lock. */
     private volatile boolean watchesControl;
 
+    /** False until the peer's first handshake. Its credit is unlimited until then, because nothing can be sent. */
     private volatile boolean sendsReceipts;
+
     private volatile long roundTripNs;
     private volatile long lastRoundTripNs;
 
@@ -77,14 +79,8 @@ public final class PeerLink {
         this.requestedNs = host.nowNs() - REPEAT_NS;
     }
 
-    /** False for a peer on release 0.4 or older, which has unlimited credit. */
-    public boolean sendsReceipts() {
-        return sendsReceipts;
-    }
-
-    void setSendsReceipts(boolean value) {
-        sendsReceipts = value;
-        roundTripNs = value ? roundTripNs : 0;
+    void onHandshake() {
+        sendsReceipts = true;
     }
 
     /** The shortest recent round trip; 0 if it is unknown. */

@@ -243,8 +243,8 @@ final class IdleReplicas {
     /**
      * Puts a replica to sleep before its idle time is over, so that it renews its support agreements only when the
      * pacer gives it a slot. If thousands renewed at once, their heartbeats would time out in the queues, and the
-     * resulting elections would keep the queues long. A leader with a member on an older release stays awake, because
-     * that member needs heartbeats.
+     * resulting elections would keep the queues long. A leader with a member that has hibernation turned off stays
+     * awake, because that member needs heartbeats.
      */
     void sleepIfSettled(Replica replica, Lapse lapse) {
         groups.process();

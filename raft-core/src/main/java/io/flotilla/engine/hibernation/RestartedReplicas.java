@@ -25,10 +25,7 @@ final class RestartedReplicas {
     private static final long FIRST_PAUSE_NS = 100_000_000L;
 
     private static final class Wait {
-        /**
-         * Before the replica's timer can expire. Release 0.11 refuses a question, and a late refusal would count in the
-         * timer's election.
-         */
+        /** Before the replica's timer can expire. A late refusal would count in the timer's election. */
         final long untilNs;
 
         long dueNs;

@@ -70,7 +70,7 @@ public final class BadLinks {
                                 .anyMatch(period -> reports.ageNs(period, nowNs) >= 0));
     }
 
-    /** Whether that host currently announces its bad links, even if it has none. An older release never does. */
+    /** Whether that host currently announces its bad links, even if it has none. */
     public synchronized boolean isAnnouncing(String hostId, long nowNs) {
         Reports reports = byHost.get(hostId);
         return reports != null && nowNs - reports.lastNs < PeerLoads.EXPIRES_NS;

@@ -204,8 +204,7 @@ public final class InitialMemberStarts {
     }
 
     /**
-     * Handles an invitation. A waiting replica is deleted if its group has added this store under a higher replica id,
-     * because peers on an older release send no other rejection.
+     * Handles an invitation. A waiting replica is deleted if its group has added this store under a higher replica id.
      */
     public void onInvitation(Invitation invitation, long store) {
         ReplicaHandle handle = waiting(invitation.groupId(), invitation.groupUid());

@@ -27,7 +27,6 @@ import java.util.function.BiConsumer;
  * worker.
  *
  * <p>Request ids rise, so the next id at each sweep tells the age of all forwarded requests, at no cost per request.
- * Probes and leader lookups are messages that earlier releases answer too; they skip a check.
  */
 final class LateReads {
     /** Each sweep looks up the leaders of at most this many groups, round robin, to limit traffic in overload. */
@@ -170,7 +169,7 @@ final class LateReads {
             return;
         }
         var connections = peers.transport().connections();
-        List<String> hosts = peers.incarnations().leaderLookupPeers().stream()
+        List<String> hosts = peers.incarnations().knownPeers().stream()
                 .filter(host -> LeaderLookup.isConnected(connections.get(host)))
                 .toList();
         for (int i = Math.min(LOOKUPS_PER_SWEEP, late.size()); i > 0; i--) {

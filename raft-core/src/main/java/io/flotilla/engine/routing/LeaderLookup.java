@@ -178,7 +178,7 @@ final class LeaderLookup {
             lookup.unreachable.clear();
             lookup.unreachable.addAll(connections.keySet());
             lookup.unreachable.removeIf(host -> isConnected(connections.get(host)));
-            for (String host : peers.incarnations().leaderLookupPeers()) {
+            for (String host : peers.incarnations().knownPeers()) {
                 if (isConnected(connections.get(host))) {
                     lookup.unanswered.add(host);
                 }

@@ -77,8 +77,8 @@ public final class Leaders {
      * Sends the heartbeats of one interval. Paced rounds go round robin, so their cost does not grow with the groups.
      */
     void sendHeartbeats() {
-        // If many leaders need heartbeats, there is a mass election or many hosts run an older release. More heartbeats
-        // would only queue up.
+        // If many leaders need heartbeats, there is a mass election or many hosts have hibernation turned off. More
+        // heartbeats would only queue up.
         sendsFewer = regular.size() > pacedRounds;
         int limit = roundLimit();
         sendRegularRounds(limit);

@@ -133,7 +133,7 @@ final class LeaderEviction {
         List<String> available = voters.stream()
                 .filter(host -> host.equals(self) || (takesLeaders.test(host) && loads.acceptsLeaders(host, nowNs)))
                 .toList();
-        // A voter that announces nothing runs an older release, and would give the leadership back.
+        // A voter that announces nothing has unknown links, and might give the leadership back.
         boolean allAnnounce = voters.stream().allMatch(host -> badLinks.isAnnouncing(host, nowNs));
         List<String> connected = bestConnected(downLinks, available, membership, allAnnounce, nowNs);
         List<String> preferred = candidates(groupId, connected, nowNs);

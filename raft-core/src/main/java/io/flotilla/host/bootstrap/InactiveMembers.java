@@ -230,8 +230,8 @@ public final class InactiveMembers {
     }
 
     /**
-     * Asks a host whether its member is inactive. Yields false if the host does not answer, because it is down or runs
-     * an older release. Fails if another group with the id keeps the member from starting.
+     * Asks a host whether its member is inactive. Yields false if the host does not answer. Fails if another group with
+     * the id keeps the member from starting.
      */
     private CompletableFuture<Boolean> askIfInactive(Member member, ReplicaKey key, long deadlineNs) {
         String hostId = member.hostId();

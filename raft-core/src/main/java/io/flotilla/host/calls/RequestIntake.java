@@ -296,8 +296,8 @@ public final class RequestIntake implements RequestPort {
     }
 
     /**
-     * Throws if {@code otherHost} is evidently not a member, because programs written for earlier releases expect that
-     * error to be thrown. A replica that may have missed the addition of that host leaves the decision to the leader.
+     * Throws if {@code otherHost} is evidently not a member. A replica that may have missed the addition of that host
+     * leaves the decision to the leader.
      */
     public void requirePossibleMember(long groupId, String otherHost) {
         ReplicaHandle handle = replicas.member(groupId);

@@ -87,11 +87,12 @@ final class ClientRequests {
     /** Checks a client's handshake, and returns its name. */
     String accept(Handshake hello, @Nullable String certifiedName) throws HandshakeRefusedException {
         String server = "host " + host.config().hostId();
-        if (hello.minVersion() > Handshake.PROTOCOL_VERSION || hello.maxVersion() < Handshake.PROTOCOL_VERSION) {
+        if (!hello.sharesLevel()) {
             throw new HandshakeRefusedException(
                     Reason.VERSION,
-                    server + " has protocol version " + Handshake.PROTOCOL_VERSION + ", and the client needs "
-                            + hello.minVersion() + ".." + hello.maxVersion() + "; upgrade the servers first");
+                    server + " has protocol levels " + Handshake.MIN_LEVEL + ".." + Handshake.LEVEL
+                            + ", and the client needs " + hello.minVersion() + ".." + hello.maxVersion()
+                            + "; upgrade the servers first");
         }
         if (!hello.deployment().equals(host.config().deployment())) {
             throw new HandshakeRefusedException(

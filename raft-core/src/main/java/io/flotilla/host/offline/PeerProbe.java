@@ -186,8 +186,8 @@ public final class PeerProbe {
         @Override
         public byte[] handshake(String hostId) {
             return HandshakeCodec.encode(new Handshake(
-                    Handshake.PROTOCOL_VERSION,
-                    Handshake.PROTOCOL_VERSION,
+                    Handshake.MIN_LEVEL,
+                    Handshake.LEVEL,
                     host.config.deployment(),
                     host.config.hostId(),
                     store,

@@ -34,7 +34,7 @@ final class ReplicaSizes {
                 .toList());
     }
 
-    /** The sizes by group id. Never fails: it omits the groups whose leader is silent or runs an older release. */
+    /** The sizes by group id. Never fails: it omits the groups whose leader is silent. */
     static CompletableFuture<Map<Long, Long>> fetch(PlacementContext host, List<ClusterView.Group> groups) {
         Map<String, List<Long>> byLeader = new TreeMap<>();
         groups.stream()

@@ -210,7 +210,7 @@ public final class FailedReplicas {
     private boolean hasVerifiedCopy(ReplicaKey key, Watch watch) {
         var unused = host.calls()
                 .membershipOnLeader(key.groupId(), host.requests().attemptTimeout())
-                .thenCompose(current -> verifier.askOthers(key, current.membership(), host.hasFailed(key.groupId())))
+                .thenCompose(current -> verifier.askOthers(key, current.membership()))
                 .thenAccept(verified -> watch.verifiedUntilNs = host.nowNs() + (verified ? VERIFIED_NS : 0));
         return host.nowNs() - watch.verifiedUntilNs < 0;
     }

@@ -55,7 +55,7 @@ record RebuildGuard(RecoveryContext host, MemberStates states, CopyVerifier veri
                             : ""));
         }
         return checkMembers(key, groupUid, membership, noCopy)
-                .thenCompose(enough -> verifier.askOthers(key, membership, true))
+                .thenCompose(enough -> verifier.askOthers(key, membership))
                 .thenAccept(verified -> {
                     if (!verified) {
                         throw Deadline.notYet("no other voter has verified its own state yet, by taking a snapshot");

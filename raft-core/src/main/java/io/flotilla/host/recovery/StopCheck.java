@@ -105,7 +105,7 @@ final class StopCheck {
         answers.put(peer, byGroup);
     }
 
-    /** A host on release 0.6 names no peers, and only announces its links. */
+    /** Adds the links that the peer has announced as down. */
     private void onSilent(String peer, List<String> found) {
         Set<String> all = new TreeSet<>(found);
         all.addAll(host.network().incarnations().loads().downLinks().peersOf(peer, host.nowNs()));

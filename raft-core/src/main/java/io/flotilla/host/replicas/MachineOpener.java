@@ -167,7 +167,7 @@ public final class MachineOpener {
         rejections.remove(key);
     }
 
-    /** An older host or a backup may supply a damaged state. */
+    /** A peer or a backup may supply a damaged state. */
     private static void verify(ManagedStorage machine, StateDamage damage, SnapshotMeter meter, StopSignal stop)
             throws Exception {
         try {

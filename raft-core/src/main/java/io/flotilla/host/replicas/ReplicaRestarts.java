@@ -25,7 +25,7 @@ public record ReplicaRestarts(
 
     /**
      * Returns true for the first {@code startReplica} after a {@link ReplicaLifecycle#resume}, if the replica already
-     * runs. Programs written for earlier releases make both calls, although a start may now have cleared the failure.
+     * runs. A program may make both calls, although a start may now have cleared the failure.
      */
     public boolean absorbStartAfterResume(GroupConfig group, StateMachineFactory factory) {
         ReplicaCatalog.Entry entry = catalog.get(group.groupId());

@@ -47,7 +47,7 @@ class PeerLinksTest {
     private final PeerSender sender = connect("b");
 
     private PeerSender connect(String host) {
-        links.onHandshake(host, true);
+        links.onHandshake(host);
         return new PeerSender(links.link(host), () -> nowNs, () -> {});
     }
 
@@ -175,14 +175,6 @@ class PeerLinksTest {
         confirm(lastRequest(), WINDOW_BYTES);
 
         assertThat(fill(busy, Priority.FRESH) > SendWindow.MIN_BYTES).isEqualTo(grows);
-    }
-
-    @Test
-    void anOlderPeerNeedsNoReceipts() {
-        links.onHandshake("b", false);
-
-        assertThat(fill(sender, Priority.BULK)).isEqualTo(2L * WINDOW_BYTES);
-        assertThat(requests).isEmpty();
     }
 
     @Test

@@ -251,16 +251,6 @@ class EditedMembersTest {
     }
 
     @Test
-    void hostOfAnOlderReleaseIsNotAwaited() {
-        stage.setOlderLiveness("h3", true);
-        open(1, 2, 3);
-        stage.runFor(500);
-        bootstrap(3, MEMBERS, 1, 2, 3);
-
-        fleet.await(fleet.host(1).propose(3, COMMAND, Fleet.SHORT));
-    }
-
-    @Test
     void slowMemberStartsAfterTheMembershipHasChanged() {
         open(1, 2, 3, 4);
         bootstrap(1, MEMBERS, 1, 2);

@@ -64,15 +64,15 @@ class ForeignHostTest {
             @Override
             public byte[] handshake(String target) {
                 return HandshakeCodec.encode(new Handshake(
-                        1,
-                        1,
+                        Handshake.MIN_LEVEL,
+                        Handshake.LEVEL,
                         "sim",
                         "h4",
                         0xE397,
                         1,
                         Lane.MESSAGES,
                         Limits.MAX_FRAME_BYTES,
-                        Handshake.JOINS | Handshake.MEMBERSHIP_CHANGES,
+                        Handshake.JOINS | Handshake.groupFeatures(0),
                         target));
             }
         });

@@ -18,7 +18,6 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Initial members on h1 to h3 whose host was wiped, or that the creator never started. Group 1 runs, and 2 is new. */
@@ -229,10 +228,9 @@ class InitialMemberTest {
 
     /** The connection stays open and h3's pulses arrive, so the leader's host sees no fault end. */
     @ParameterizedTest
-    @CsvSource({"20000, false", "20000, true", "200000, false", "200000, true"})
-    void memberThatMissedEveryMessageIsStartedWhileTheGroupSleeps(int lossMs, boolean older) {
+    @ValueSource(ints = {20_000, 200_000})
+    void memberThatMissedEveryMessageIsStartedWhileTheGroupSleeps(int lossMs) {
         for (int host = 1; host <= 3; host++) {
-            fleet.stage.setOlderLiveness("h" + host, older);
             fleet.restart(host);
         }
         fleet.stage.runFor(20_000);

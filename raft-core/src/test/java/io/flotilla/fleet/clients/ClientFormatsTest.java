@@ -19,7 +19,7 @@ class ClientFormatsTest {
     @Test
     void handshakeHasTheClientLane() {
         assertThat(HEX.formatHex(ClientProtocol.handshake("d", "c", 0, null)).substring(24))
-                .isEqualTo("01000100" + "02000000" + "00001000" + "00".repeat(24) + "010064" + "010063" + "010063");
+                .isEqualTo("01000200" + "02000000" + "00001000" + "00".repeat(24) + "010064" + "010063" + "010063");
     }
 
     @Test

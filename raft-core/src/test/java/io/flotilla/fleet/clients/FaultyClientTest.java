@@ -53,7 +53,7 @@ class FaultyClientTest {
         long membershipIndex = fleet.host(1).info(1).membershipIndex();
         for (HostRequest request : List.of(
                 new HostRequest.Transfer(1, 1, 0, 1_000, 2),
-                new HostRequest.Reconfigure(1, 1, 0, 1_000, new TreeMap<>()),
+                new HostRequest.Reconfigure(1, 1, 0, 1_000, new TreeMap<>(), membershipIndex),
                 new HostRequest.SnapshotChunk(1, 1, 0, 1_000, 1, 1, 1, 0),
                 new HostRequest.Echo(1, 1, false),
                 groupCall(new GroupCall.Change(new MembershipEdit.OneHost("h2", null))),

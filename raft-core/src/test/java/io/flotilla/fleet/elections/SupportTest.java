@@ -182,26 +182,4 @@ class SupportTest {
 
         assertThat(fleet.await(fleet.host(1).read(1, "count", TIMEOUT))).isEqualTo(1L);
     }
-
-    @ParameterizedTest
-    @ValueSource(ints = {1, 3})
-    void groupWithAnOlderHostSleepsAndFailsOver(int older) {
-        fleet.stage.setOlderLiveness("h" + older, true);
-        fleet.restart(older);
-        fleet.count(2); // a write could be forwarded to the process that has just crashed
-
-        fleet.write(2);
-        fleet.await(fleet.host(2).transferLeadership(1, 1, TIMEOUT));
-        LeaderInfo leader = fleet.host(1).leader(1);
-        fleet.stage.runFor(10_000);
-        assertThat(IntStream.rangeClosed(1, 3))
-                .allMatch(host -> fleet.host(host).info().counters().getOrDefault("replicas_asleep", 0L) == 1);
-        fleet.write(1);
-        fleet.stage.runFor(2_500);
-        assertThat(fleet.host(2).leader(1)).isEqualTo(leader);
-
-        fleet.crash(1);
-
-        assertThat(fleet.stage.runUntil(this::hasNewLeader, 2_500)).isTrue();
-    }
 }

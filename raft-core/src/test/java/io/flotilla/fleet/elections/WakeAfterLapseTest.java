@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.config.EngineConfig;
 import io.flotilla.fleet.Fleet;
-import java.util.Arrays;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -16,7 +15,7 @@ class WakeAfterLapseTest {
     private static final int MANY_AWAKE = 16;
 
     /** Returns groups that were awake and idle when h3 paused. */
-    private static Fleet afterPause(String... olderHosts) {
+    private static Fleet afterPause() {
         Fleet groups = Fleet.manyGroups(
                 600,
                 EngineConfig.DEFAULT.withMaxElections(SLOTS),
@@ -25,8 +24,7 @@ class WakeAfterLapseTest {
                         PRODUCTION.groupsInProgress(),
                         MANY_AWAKE,
                         PRODUCTION.logBlocks(),
-                        PRODUCTION.maxLogBytes()),
-                olderHosts);
+                        PRODUCTION.maxLogBytes()));
         groups.assertAllAcceptWrites();
         groups.stage.runFor(500);
         groups.stage.setDelays(20);
@@ -47,24 +45,5 @@ class WakeAfterLapseTest {
         groups.stage.runFor(8_000);
 
         assertThat(groups.counter("campaigns")).isEqualTo(campaigns);
-    }
-
-    /** The members on h2 need heartbeats until they have accepted an offer to sleep. */
-    @Test
-    void leaderKeepsSendingHeartbeatsToAMemberOnAnOlderRelease() {
-        Fleet groups = afterPause("h2");
-        long[] ledByH1 = groups.ids()
-                .filter(group -> groups.stage.host("h1").leader(group).replicaId() == 1)
-                .toArray();
-
-        for (int i = 0; i < 40; i++) {
-            groups.stage.runFor(100);
-            long withoutLeader = Arrays.stream(ledByH1)
-                    .filter(group -> !groups.stage.host("h2").leader(group).isKnown())
-                    .count();
-            assertThat(withoutLeader)
-                    .as("members on h2 that have lost their leader on h1")
-                    .isZero();
-        }
     }
 }

@@ -140,7 +140,6 @@ class CloseTest {
                 .doesNotThrowAnyException();
     }
 
-    @SuppressWarnings("deprecation") // tests the released methods of NodeHost
     private void callEverything() {
         call("propose", () -> host.propose(1, COMMAND, TIMEOUT));
         call("propose without a replica", () -> host.propose(77, COMMAND, TIMEOUT));
@@ -164,9 +163,9 @@ class CloseTest {
         call("call to itself", () -> callThatNeverReturns("h1"));
         call("Placement.read", () -> host.placement().read(TIMEOUT));
         call("Placement.observe", () -> host.placement().observe(TIMEOUT));
-        call("resume", () -> host.resume(1));
+        call("resume", () -> host.groups().resume(1));
         call("deleteReplica", () -> host.groups().deleteReplica(2));
-        call("stopReplica", () -> host.stopReplica(2));
+        call("stopReplica", () -> host.groups().stopReplica(2));
     }
 
     private CompletableFuture<byte[]> callThatNeverReturns(String hostId) {

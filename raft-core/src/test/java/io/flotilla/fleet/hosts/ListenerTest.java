@@ -111,7 +111,8 @@ class ListenerTest {
     @Test
     void reportsLeadersReplicasAndConnections() {
         started();
-        assertThat(sim.host(1).health()).isEqualTo(new HostHealth(true, true, List.of()));
+        assertThat(sim.host(1).health())
+                .isEqualTo(new HostHealth(true, true, List.of(), "", List.of(), List.of(), true));
         awaitEvent("connected h2", "connected h3", "leader h" + sim.leaderOf(1, 1), "ready 1:1");
 
         stage.partition(List.of("h1"), List.of("h2", "h3"));

@@ -2,11 +2,14 @@ package io.flotilla.fleet.hosts;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.HostCalls;
+import io.flotilla.NodeHost;
+import io.flotilla.codec.GroupIdRanges;
 import io.flotilla.codec.Handshake;
+import io.flotilla.codec.HostMessage.GroupList;
 import io.flotilla.codec.HostMessage.PeerFeatures;
 import io.flotilla.codec.HostMessage.Pinned;
 import io.flotilla.config.EngineConfig;
+import io.flotilla.fleet.KnownVersions;
 import io.flotilla.fleet.ScriptedPeer;
 import io.flotilla.sim.Stage;
 import io.flotilla.spi.LogDb;
@@ -26,8 +29,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Host h4 changes its release, and h1 learns of it from h2 and h3. */
+/** Host h4 changes its application version, and h1 learns of it from h2 and h3. */
 class PeerFeaturesTest {
+    private static final int OLDER = 1;
+
     private final Stage stage = new Stage(4, 3, EngineConfig.DEFAULT);
 
     @ParameterizedTest
@@ -57,11 +62,10 @@ class PeerFeaturesTest {
         runH4With("h1", olderAtFirst);
         runH4With("h2", false);
         runTogether("h1", "h2");
-        stage.setOlderLiveness("h4", true);
-        HostCalls calls = stage.start("h1").calls();
+        setOlderBuild(true);
+        NodeHost h1 = stage.start("h1");
         stage.start("h4");
-        assertThat(stage.runUntil(() -> calls.lacksFeature("h4", Handshake.SUBSCRIPTIONS), 3_000))
-                .isTrue();
+        assertThat(stage.runUntil(() -> knowsH4AsOlder(h1), 3_000)).isTrue();
         stage.partition(List.of("h1"), List.of("h4"));
         stage.runFor(3_000);
         List.of("h1", "h4").forEach(stage::crash);
@@ -78,15 +82,15 @@ class PeerFeaturesTest {
         runH4With("h1", older);
         runH4With("h1", older);
         stage.restore("h4", backup);
-        stage.setOlderLiveness("h4", !older);
+        setOlderBuild(!older);
         stage.setPeerAddresses("h1", Map.of("h2", "h2:1")); // so that h4 dials first
-        HostCalls calls = stage.start("h1").calls();
+        NodeHost h1 = stage.start("h1");
         stage.start("h4");
         stage.runFor(3_000);
-        boolean beforeRestart = calls.lacksFeature("h4", Handshake.SUBSCRIPTIONS);
+        boolean beforeRestart = knowsH4AsOlder(h1);
         List.of("h1", "h4").forEach(stage::crash);
         runTogether("h1", "h2");
-        boolean passedOn = stage.start("h2").calls().lacksFeature("h4", Handshake.SUBSCRIPTIONS);
+        boolean passedOn = knowsH4AsOlder(stage.start("h2"));
         assertThat(List.of(beforeRestart, restartedH1KnowsH4AsOlder(), passedOn))
                 .containsOnly(older);
     }
@@ -98,17 +102,15 @@ class PeerFeaturesTest {
         runH4With("h1", olderAtFirst);
         stage.disk("h4").setNoReserve(true);
         stage.disk("h4").setFull(true);
-        stage.setOlderLiveness("h4", olderAtLast);
-        HostCalls calls = stage.start("h1").calls();
+        setOlderBuild(olderAtLast);
+        NodeHost h1 = stage.start("h1");
         stage.start("h4");
         stage.runFor(3_000);
         stage.crash("h4");
-        assertThat(calls.lacksFeature("h4", Handshake.SUBSCRIPTIONS)).isEqualTo(olderAtLast);
+        assertThat(knowsH4AsOlder(h1)).isEqualTo(olderAtLast);
         stage.start("h2");
         stage.runFor(3_000);
-        assertThat(calls.lacksFeature("h4", Handshake.SUBSCRIPTIONS))
-                .as("after the stale report")
-                .isEqualTo(olderAtLast);
+        assertThat(knowsH4AsOlder(h1)).as("after the stale report").isEqualTo(olderAtLast);
         stage.crash("h1");
         assertThat(restartedH1KnowsH4AsOlder()).isEqualTo(olderAtLast);
     }
@@ -118,17 +120,17 @@ class PeerFeaturesTest {
         stage.start("h1");
         ScriptedPeer peer = new ScriptedPeer(stage, "h2");
         List<PeerFeatures> reports = IntStream.range(0, 3_000)
-                .mapToObj(i -> new PeerFeatures("x" + i, 7, 1, 0))
+                .mapToObj(i -> new PeerFeatures("x" + i, 7, 1, Handshake.groupFeatures(OLDER)))
                 .toList();
         peer.send("h1", reports);
-        peer.send("h1", List.of(new PeerFeatures("h4", 7, 1, 0)));
+        peer.send("h1", List.of(new PeerFeatures("h4", 7, 1, Handshake.groupFeatures(OLDER))));
         stage.crash("h1");
-        HostCalls calls = stage.start("h1").calls();
+        NodeHost h1 = stage.start("h1");
         assertThat(reports.stream()
-                        .filter(report -> calls.lacksFeature(report.hostId(), 1))
+                        .filter(report -> KnownVersions.of(h1, report.hostId()) != KnownVersions.UNKNOWN)
                         .count())
                 .isZero();
-        assertThat(calls.lacksFeature("h4", 1)).as("a configured host").isTrue();
+        assertThat(knowsH4AsOlder(h1)).as("a configured host").isTrue();
     }
 
     @Test
@@ -144,7 +146,7 @@ class PeerFeaturesTest {
                 IntStream.range(1, 3_000)
                         .mapToObj(i -> new PeerFeatures("h4", 7, i, -1))
                         .toList());
-        peer.send("h1", List.of(new PeerFeatures("h4", 7, 3_000, 0)));
+        peer.send("h1", List.of(new PeerFeatures("h4", 7, 3_000, Handshake.groupFeatures(OLDER))));
         stage.disk("h1").setFull(false);
         stage.runFor(5_000);
         stage.crash("h1");
@@ -160,6 +162,7 @@ class PeerFeaturesTest {
         ScriptedPeer peer = new ScriptedPeer(stage, "h2");
         stage.hangStore("h1", true);
         peer.send("h1", Collections.nCopies(3_000, new Pinned(store)));
+        peer.send("h1", Collections.nCopies(3_000, new GroupList(store, GroupIdRanges.of(List.of()))));
         stage.hangStore("h1", false);
         stage.runFor(5_000);
         assertThat(writes).hasValue(1);
@@ -183,8 +186,16 @@ class PeerFeaturesTest {
         };
     }
 
+    private void setOlderBuild(boolean older) {
+        stage.configure((id, config) -> config.applicationVersion(older && id.equals("h4") ? OLDER : OLDER + 1));
+    }
+
+    private static boolean knowsH4AsOlder(NodeHost host) {
+        return KnownVersions.of(host, "h4") == OLDER;
+    }
+
     private void runH4With(String peer, boolean older) {
-        stage.setOlderLiveness("h4", older);
+        setOlderBuild(older);
         runTogether("h4", peer);
     }
 
@@ -195,7 +206,7 @@ class PeerFeaturesTest {
     }
 
     private boolean restartedH1KnowsH4AsOlder() {
-        boolean older = stage.start("h1").calls().lacksFeature("h4", Handshake.SUBSCRIPTIONS);
+        boolean older = knowsH4AsOlder(stage.start("h1"));
         stage.crash("h1");
         return older;
     }

@@ -29,13 +29,12 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Every setting has bounds, and keeps its value when other settings change. */
-@SuppressWarnings("deprecation") // also tests the short constructors
 class SettingsTest {
     /** No setting is the default, and no two are the same. */
     private static final EngineConfig ENGINE =
-            new EngineConfig(3, 4, 5, false, true, 60, 7 << 20, 80, 9 << 10, 10, 11L << 20);
+            new EngineConfig(3, 4, 5, false, true, 60, 7 << 20, 80, 9 << 10, 10, 11L << 20, true, 256, 0);
 
-    private static final GroupConfig GROUP = new GroupConfig(3, 4, Map.of(4L, "h4"), 500, 6L << 20);
+    private static final GroupConfig GROUP = new GroupConfig(3, 4, Map.of(4L, "h4"), 500, 6L << 20, 7_000, 8L << 20, 0);
 
     static Stream<Arguments> bounds() {
         long frame = Limits.MAX_FRAME_BYTES;
@@ -54,7 +53,11 @@ class SettingsTest {
                 bound("maxBytesInMemory", 2 * frame, 2 * frame - 1, ENGINE::withMaxBytesInMemory),
                 bound("replicaId", 1, 0, n -> GroupConfig.restart(1, n)),
                 bound("electionTimeoutMs", 1, 0, n -> GROUP.withElectionTimeoutMs((int) n)),
-                bound("maxUncommittedBytes", frame, frame - 1, n -> new GroupConfig(1, 1, Map.of(1L, "h1"), 1, n)));
+                bound(
+                        "maxUncommittedBytes",
+                        frame,
+                        frame - 1,
+                        n -> new GroupConfig(1, 1, Map.of(1L, "h1"), 1, n, 7_000, 8L << 20, 0)));
     }
 
     private static Arguments bound(String name, long bound, long beyond, LongFunction<Object> settings) {
@@ -63,7 +66,20 @@ class SettingsTest {
 
     private static EngineConfig engine(int heartbeatMs, int inflightBytes, int inflightMessages, int cachedBytes) {
         return new EngineConfig(
-                1, 1, 1, true, true, heartbeatMs, inflightBytes, inflightMessages, cachedBytes, 1, 2 << 20);
+                1,
+                1,
+                1,
+                true,
+                true,
+                heartbeatMs,
+                inflightBytes,
+                inflightMessages,
+                cachedBytes,
+                1,
+                2 << 20,
+                true,
+                256,
+                0);
     }
 
     @ParameterizedTest(name = "{0}: {1}, not {2}")
@@ -99,8 +115,9 @@ class SettingsTest {
         assertChanged(ENGINE.withHostOnEventLoop(true), "hostOnEventLoop=false", "hostOnEventLoop=true");
         assertChanged(ENGINE.withStuckAfterMs(6), "stuckAfterMs=10", "stuckAfterMs=6");
         assertChanged(ENGINE.withMaxBytesInMemory(3 << 20), "maxBytesInMemory=11534336", "maxBytesInMemory=3145728");
-        assertThat(GROUP.withElectionTimeoutMs(7)).isEqualTo(new GroupConfig(3, 4, Map.of(4L, "h4"), 7, 6L << 20));
-        assertThat(GROUP.withoutFounders()).isEqualTo(new GroupConfig(3, 4, null, 500, 6L << 20));
+        assertThat(GROUP.withElectionTimeoutMs(7))
+                .isEqualTo(new GroupConfig(3, 4, Map.of(4L, "h4"), 7, 6L << 20, 7_000, 8L << 20, 0));
+        assertThat(GROUP.withoutFounders()).isEqualTo(new GroupConfig(3, 4, null, 500, 6L << 20, 7_000, 8L << 20, 0));
     }
 
     private static void assertChanged(EngineConfig changed, String before, String after) {

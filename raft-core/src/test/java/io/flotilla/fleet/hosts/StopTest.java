@@ -54,7 +54,6 @@ class StopTest {
     }
 
     @Test
-    @SuppressWarnings("deprecation") // tests the released methods of NodeHost
     void closedHostReportsItsState() {
         Fleet sim = Fleet.ready(60, 1);
         NodeHost host = sim.host(1);
@@ -62,14 +61,16 @@ class StopTest {
         Stream.<ThrowingCallable>of(
                         () -> host.startReplica(1, CounterMachine.factory()),
                         () -> host.startReplica(GroupConfig.restart(1, 1), CounterMachine.factory()),
-                        () -> host.stopReplica(1),
-                        () -> host.resume(1),
                         () -> host.staleRead(1, "count"),
                         () -> host.setAddresses(Map.of()))
                 .forEach(call -> assertThatThrownBy(call)
                         .isInstanceOf(FlotillaException.Stopped.class)
                         .hasMessage("host h1 is closed"));
-        assertThat(sim.failure(sim.propose(1, 1, "late"))).isInstanceOf(FlotillaException.Stopped.class);
+        Stream.of(
+                        sim.propose(1, 1, "late"),
+                        host.groups().stopReplica(1),
+                        host.groups().resume(1))
+                .forEach(call -> assertThat(sim.failure(call)).isInstanceOf(FlotillaException.Stopped.class));
     }
 
     private static List<CompletableFuture<?>> ask(NodeHost host) {

@@ -26,8 +26,8 @@ class BusyGroupsTest {
     private static final int MESSAGES_PER_WRITE = 4;
 
     /** Each write takes 600 ms, which is six heartbeat intervals. */
-    private long backgroundMessages(int count, String... olderHosts) {
-        Fleet groups = Fleet.manyGroups(count, PRODUCTION, olderHosts);
+    private long backgroundMessages(int count) {
+        Fleet groups = Fleet.manyGroups(count, PRODUCTION);
         groups.stage.setDelays(300);
         groups.ids().forEach(group -> groups.keepWriting(groups.leaderHost(group), group));
         groups.stage.runFor(3_150);
@@ -43,9 +43,6 @@ class BusyGroupsTest {
         long few = backgroundMessages(6);
 
         assertThat(backgroundMessages(300)).isLessThan(few * 3 / 2);
-        assertThat(backgroundMessages(60, "h3"))
-                .as("heartbeats to an older host")
-                .isGreaterThan(few * 5);
     }
 
     @Test

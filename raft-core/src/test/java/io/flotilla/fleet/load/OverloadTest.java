@@ -190,7 +190,6 @@ class OverloadTest {
     void groupRecoversFromAnOverloadedStateMachine() {
         List<Crowd> crowds = new ArrayList<>();
         Fleet sim = Fleet.unstarted(84, 1, engine(false));
-        sim.stage.setOlderLiveness("h1", true); // so that it does not hand over to a faster replica
         sim.startHost(1, StateMachineFactory.inMemory((group, replica) -> new NoSnapshots.InMemory() {
             @Override
             public Result update(Command command) {
@@ -209,6 +208,8 @@ class OverloadTest {
         if (sim.leaderOf(1, 1) != 1) {
             sim.await(sim.host(1).transferLeadership(1, 1, Fleet.MEDIUM));
         }
+        // So that h1 does not hand over to a faster replica.
+        List.of(2, 3).forEach(host -> sim.host(host).groups().declineLeadership(1));
         Crowd crowd = new Crowd(sim, 1_000, 10);
         crowds.add(crowd);
         crowd.run(20);

@@ -168,9 +168,8 @@ class ResumeTest {
     }
 
     @Test
-    @SuppressWarnings("deprecation") // tests the released methods of NodeHost
     void unknownReplicaCannotBeResumed() {
         Fleet sim = Fleet.ready(45, 1);
-        assertThatThrownBy(() -> sim.host(1).resume(9)).isInstanceOf(FlotillaException.UnknownGroup.class);
+        assertThat(sim.failure(sim.host(1).groups().resume(9))).isInstanceOf(FlotillaException.UnknownGroup.class);
     }
 }

@@ -5,20 +5,16 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.flotilla.FlotillaException;
 import io.flotilla.LogEntry;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Alarms;
 import io.flotilla.fleet.Fleet;
-import io.flotilla.fleet.ScriptedPeer;
 import io.flotilla.model.Compression;
 import io.flotilla.model.CorruptBlockException;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryBlockBuilder;
 import io.flotilla.model.EntryKind;
-import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.MemberSpec;
-import io.flotilla.spi.TransportException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -124,7 +120,7 @@ class TimerTest {
     }
 
     @Test
-    void timeCanStartOnRequest() throws TransportException {
+    void timeCanStartOnRequest() {
         alarms.startsTimeAutomatically = false;
         IntStream.rangeClosed(1, 3).forEach(fleet::restart);
         fleet.stage.runFor(5_000);
@@ -132,49 +128,11 @@ class TimerTest {
                         .result())
                 .isZero();
 
-        var unused = new ScriptedPeer(fleet.stage, "h5");
-        fleet.await(fleet.host(1).groups().setMember(1, "h5", MemberSpec.learner(""), TIMEOUT));
-        CompletableFuture<?> refused = fleet.host(4).groups().enableTime(1, TIMEOUT);
-        fleet.until(refused::isDone);
-        assertThatThrownBy(refused::join)
-                .hasMessageContaining("h5")
-                .hasCauseInstanceOf(FlotillaException.Unsupported.class);
-        assertThat(fleet.host(1).calls().lacksFeature("h5", GroupFeatures.TIME)).isTrue();
-        assertThat(fleet.host(1).calls().lacksFeature("h2", GroupFeatures.TIME)).isFalse();
-
-        fleet.await(fleet.host(1).groups().removeMember(1, "h5", TIMEOUT));
         fleet.await(fleet.host(4).groups().enableTime(1, TIMEOUT));
         fleet.stage.runFor(1_000);
         assertThat(fleet.await(alarms.client(1, 1).propose(Alarms.NO_TIMER, TIMEOUT))
                         .result())
                 .isGreaterThanOrEqualTo(1_000);
-    }
-
-    @Test
-    void aHostLearnsFromItsPeersThatAnUnreachableHostIsOlder() throws TransportException {
-        fleet.crash(4);
-        fleet.stage.partition(List.of("h4"), List.of("h5"));
-        var unused = new ScriptedPeer(fleet.stage, "h5");
-        fleet.stage.runFor(2_000);
-        fleet.start(4);
-        fleet.until(() -> fleet.host(4).calls().lacksFeature("h5", GroupFeatures.TIME));
-        assertThat(fleet.host(4).status()).contains("host h5 is not connected");
-    }
-
-    @Test
-    void timeStandsStillUntilTheOlderMemberIsGone() throws TransportException {
-        var unused = new ScriptedPeer(fleet.stage, "h5");
-        fleet.await(fleet.host(1).groups().setMember(1, "h5", MemberSpec.learner(""), TIMEOUT));
-        alarms.set(100);
-        fleet.stage.runFor(10_000);
-        assertThat(fleet.host(1).status()).contains("timers cannot fire: host h5");
-        assertThat(fleet.await(alarms.client(2, 1).propose(Alarms.NO_TIMER, TIMEOUT))
-                        .result())
-                .isZero();
-        assertThat(alarms.firedMs).isEmpty();
-
-        fleet.await(fleet.host(1).groups().removeMember(1, "h5", TIMEOUT));
-        assertFires(fleet.stage.nowMs(), 2_000);
     }
 
     @Test

@@ -209,8 +209,8 @@ class MembershipCallsTest {
         long uid = GroupUid.of("sim", 1, sim.host(1).info(1).membership());
         SortedMap<String, MemberSpec> valid = new TreeMap<>(voters("h1", "h2"));
 
-        peer.send("h1", new HostRequest.Reconfigure(0, 1, uid, 0, manyVoters()));
-        peer.send("h1", new HostRequest.Reconfigure(0, 1, uid, 0, new TreeMap<>(voters("h1", "no such"))));
+        peer.send("h1", new HostRequest.Reconfigure(0, 1, uid, 0, manyVoters(), 1));
+        peer.send("h1", new HostRequest.Reconfigure(0, 1, uid, 0, new TreeMap<>(voters("h1", "no such")), 1));
         peer.send("h1", new HostRequest.Reconfigure(0, 1, uid, 0, valid, 0));
         peer.send("h1", new HostRequest.Propose(1, 1, uid, 1_000, new byte[Limits.MAX_FRAME_BYTES - 64]));
         assertThat(membership(1).index()).isEqualTo(1);

@@ -12,11 +12,8 @@ import io.flotilla.fleet.Fleet;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
 import io.flotilla.sim.Stage;
-import io.flotilla.spi.Transport;
-import io.flotilla.spi.TransportException;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.testkit.CounterMachine;
-import io.flotilla.testkit.RecordingListener;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -57,27 +54,6 @@ class MembershipChangeTest {
         assertThat(fourth.info(1).membership()).isEqualTo(now);
         assertThat(sim.await(fourth.read(1, "count", TIMEOUT))).isEqualTo(5L);
         assertThat(sim.await(sim.propose(4, 1, "by the fourth")).value()).isEqualTo(6);
-    }
-
-    /** Its replicas could not read the entries of a membership change. */
-    @Test
-    void noChangeBeginsBesideAHostOfAnOlderRelease() throws TransportException {
-        Stage four = new Stage(4, 3, EngineConfig.DEFAULT.withApplyWithStep(true));
-        Fleet beside = Fleet.on(four, 1);
-        beside.startAll();
-        beside.awaitReady();
-        Transport older = four.impersonate("h4");
-        older.start(new RecordingListener("sim", "h4"));
-        four.runFor(1_000);
-        assertThat(beside.failure(beside.host(1).groups().removeMember(1, "h3", TIMEOUT)))
-                .isInstanceOf(FlotillaException.InvalidRequest.class)
-                .hasMessageContaining("host h4 runs a release that does not support this change; upgrade it");
-        older.close();
-        four.runFor(1_000);
-        assertThat(beside.await(beside.host(1).groups().removeMember(1, "h3", TIMEOUT))
-                        .voters())
-                .as("it is gone, and no member")
-                .hasSize(2);
     }
 
     @Test
@@ -328,14 +304,13 @@ class MembershipChangeTest {
     }
 
     @Test
-    @SuppressWarnings("deprecation") // tests the released methods of NodeHost
     void invalidChangesAreRejectedWithAReason() {
         started();
         assertThat(sim.failure(sim.host(1).reconfigure(1, Map.of("h1", MemberSpec.learner("")), TIMEOUT)))
                 .isInstanceOf(FlotillaException.InvalidRequest.class)
                 .hasMessageContaining("at least one voter");
-        assertThatExceptionOfType(FlotillaException.InvalidRequest.class)
-                .isThrownBy(() -> sim.host(1).removeMember(1, "h9", TIMEOUT))
-                .withMessageContaining("has no member");
+        assertThat(sim.failure(sim.host(1).groups().removeMember(1, "h9", TIMEOUT)))
+                .isInstanceOf(FlotillaException.InvalidRequest.class)
+                .hasMessageContaining("has no member");
     }
 }

@@ -10,8 +10,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** A drain also moves the leaders that fall asleep after their first attempt. */
 class SleepingDrainTest {
@@ -37,10 +35,9 @@ class SleepingDrainTest {
         assertThat(left.join()).isEmpty();
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void leadersSleepWhileNoPeerCanTakeThemAndMoveOnceOneCan(boolean olderPeer) {
-        Fleet groups = olderPeer ? Fleet.manyGroups(30, PRODUCTION, "h2") : Fleet.manyGroups(30, PRODUCTION);
+    @Test
+    void leadersSleepWhileNoPeerCanTakeThemAndMoveOnceOneCan() {
+        Fleet groups = Fleet.manyGroups(30, PRODUCTION);
         for (String host : List.of("h2", "h3", "h1")) {
             groups.poll(groups.stage.host(host).drain(TIMEOUT)::isDone, 11_000);
         }

@@ -290,14 +290,13 @@ class CallerTest {
     }
 
     @Test
-    @SuppressWarnings("deprecation") // tests the released methods of NodeHost
     void aClosedHostAnswersStopsAndRequestsThatComeLate() {
         Fleet sim = Fleet.ready(47, 2);
-        CompletableFuture<?> stopping = sim.host(1).stopReplica(2);
+        CompletableFuture<?> stopping = sim.host(1).groups().stopReplica(2);
         sim.host(1).close();
         assertThat(stopping).isDone();
         assertThat(sim.host(1).read(1, "count", Fleet.MEDIUM)).isCompletedExceptionally();
-        assertThatThrownBy(() -> sim.host(1).stopReplica(1)).isInstanceOf(FlotillaException.Stopped.class);
+        assertThat(sim.failure(sim.host(1).groups().stopReplica(1))).isInstanceOf(FlotillaException.Stopped.class);
         assertThatThrownBy(() -> sim.host(1).startReplica(GroupConfig.restart(1, 1), CounterMachine.factory()))
                 .isInstanceOf(FlotillaException.Stopped.class);
         assertThat(sim.host(1).propose(1, ONE, Fleet.MEDIUM)).isCompletedExceptionally();

@@ -5,18 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
-import io.flotilla.Outcome;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.HostCounter;
-import io.flotilla.fleet.ScriptedPeer;
 import io.flotilla.model.Compression;
 import io.flotilla.model.DamagedBlocks;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.spi.LogDb;
-import io.flotilla.spi.TransportException;
 import io.flotilla.statemachine.StateMachineKind;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -62,26 +59,6 @@ class CompressionTest {
     private GroupFeatures features(int host) {
         fleet.count(host);
         return fleet.host(host).info(1).membership().features();
-    }
-
-    @Test
-    void olderMemberBlocksCompressionAndCannotJoinAfterItWasUsed() throws TransportException {
-        var unused = new ScriptedPeer(fleet.stage, "h5");
-        fleet.await(fleet.host(2).groups().setMember(1, "h5", MemberSpec.learner(""), TIMEOUT));
-        CompletableFuture<?> refused = set(2, Compression.LZ4);
-        fleet.assertFails(refused, FlotillaException.Unsupported.class, Outcome.NOT_APPLIED);
-        assertThatThrownBy(refused::join).hasMessageContainingAll("h5", "compression", "upgrade");
-        fleet.await(set(2, Compression.NONE));
-        assertThat(features(2)).isEqualTo(GroupFeatures.NONE);
-
-        fleet.await(fleet.host(2).groups().removeMember(1, "h5", TIMEOUT));
-        fleet.await(set(2, Compression.LZ4));
-        fleet.await(set(2, Compression.NONE));
-        assertThat(features(2).supports(GroupFeatures.COMPRESSION)).isTrue();
-        fleet.assertFails(
-                fleet.host(2).addMember(1, "h5", "", TIMEOUT),
-                FlotillaException.Unsupported.class,
-                Outcome.NOT_APPLIED);
     }
 
     @Test

@@ -2,7 +2,6 @@ package io.flotilla.fleet.requests;
 
 import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Groups;
@@ -29,14 +28,10 @@ class FacadesTest {
     }
 
     @Test
-    @SuppressWarnings("deprecation") // tests the released methods of NodeHost
-    void groupsFailsTheFutureWhereTheHostThrows() {
+    void groupsFailsTheFutureInsteadOfThrowing() {
         NodeHost host = fleet.host(1);
         assertThat(failureOf(host.groups().resume(2))).isInstanceOf(FlotillaException.UnknownGroup.class);
-        assertThatThrownBy(() -> failureOf(host.resume(2))).isInstanceOf(FlotillaException.UnknownGroup.class);
         assertThat(failureOf(host.groups().removeMember(1, "h9", TIMEOUT)))
-                .isInstanceOf(FlotillaException.InvalidRequest.class);
-        assertThatThrownBy(() -> failureOf(host.removeMember(1, "h9", TIMEOUT)))
                 .isInstanceOf(FlotillaException.InvalidRequest.class);
     }
 

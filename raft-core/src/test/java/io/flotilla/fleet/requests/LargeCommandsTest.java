@@ -13,8 +13,6 @@ import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
-import io.flotilla.codec.GroupCall;
-import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostRequest.RequestPiece;
 import io.flotilla.codec.HostResponse;
 import io.flotilla.codec.LogFetch;
@@ -160,33 +158,6 @@ class LargeCommandsTest {
     }
 
     @Test
-    void subscriberOfAnOlderReleaseIsRefused() {
-        long index = fleet.await(fleet.host(1).propose(1, LARGE, TIMEOUT)).index();
-        LogFetch first = new LogFetch(1, index, 0, 4096);
-        int suggested = first.decodeBatch(fleet.await(fetch(first))).nextBytes();
-
-        assertThat(suggested).as("the highest value that release 0.5 accepts").isEqualTo(2 << 20);
-        fleet.assertFails(
-                fetch(new LogFetch(1, index, 0, suggested)), FlotillaException.Unsupported.class, Outcome.NOT_APPLIED);
-    }
-
-    @Test
-    void olderMemberBlocksLargeCommandsAndCannotJoinOnceTheyAreUsed() throws TransportException {
-        var unused = new ScriptedPeer(fleet.stage, "h5");
-        fleet.await(fleet.host(1).groups().setMember(1, "h5", MemberSpec.learner(""), TIMEOUT));
-        fleet.assertFails(
-                fleet.host(2).propose(1, LARGE, TIMEOUT), FlotillaException.Unsupported.class, Outcome.NOT_APPLIED);
-
-        fleet.await(fleet.host(1).groups().removeMember(1, "h5", TIMEOUT));
-        assertEchoed(fleet.await(fleet.host(2).propose(1, LARGE, TIMEOUT)));
-
-        fleet.assertFails(
-                fleet.host(1).addMember(1, "h5", "", TIMEOUT),
-                FlotillaException.Unsupported.class,
-                Outcome.NOT_APPLIED);
-    }
-
-    @Test
     void commandOfACrashedLeaderRunsOnceThroughItsSession() {
         Session session = fleet.await(fleet.host(2).openSession(1, TIMEOUT));
         CompletableFuture<ProposalResult> result =
@@ -255,18 +226,6 @@ class LargeCommandsTest {
                 .containsExactly(1L, 2L, 3L, 4L);
         assertEchoed(fleet.await(fleet.host(2).propose(1, LARGE, TIMEOUT)));
         assertApplied(1, 1);
-    }
-
-    @Test
-    void callerOfAnOlderReleaseGetsAnErrorInsteadOfPieces() throws TransportException {
-        ScriptedPeer peer = new ScriptedPeer(fleet.stage, "h5");
-        peer.send("h1", new HostRequest.Propose(1, 1, uid(), 5000, Fleet.COMMAND));
-        peer.send("h1", new HostRequest.CallGroup(2, 1, uid(), 5000, new GroupCall.Query(Fleet.COMMAND, false)));
-
-        assertThat(peer.responses())
-                .map(HostResponse.Failed.class::cast)
-                .extracting(HostResponse.Failed::outcome)
-                .containsExactly(Outcome.APPLIED, Outcome.NOT_APPLIED);
     }
 
     /** Runs until the leader has committed some parts of a command, but not its tail. */

@@ -7,16 +7,11 @@ import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
-import io.flotilla.codec.Handshake;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.sim.Stage;
-import io.flotilla.spi.Transport;
-import io.flotilla.spi.TransportException;
 import io.flotilla.testkit.CounterMachine;
 import io.flotilla.testkit.InMemoryDisk;
-import io.flotilla.testkit.RecordingListener;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -146,24 +141,5 @@ class RemoteProposalTest {
         assertThat(waits).as("h2 has a replica, which finds no majority").isNotDone();
         sim.host(3).startReplica(1, CounterMachine.factory());
         assertThat(sim.await(waits).value()).isEqualTo(1);
-    }
-
-    /**
-     * The test acts as a host whose release lacks this request. It never receives the request, and no caller waits for
-     * its response.
-     */
-    @Test
-    void anOlderHostIsNotAsked() throws TransportException {
-        Stage two = new Stage(2, 81, EngineConfig.DEFAULT.withApplyWithStep(true));
-        NodeHost host = two.start("h1");
-        Transport older = two.impersonate("h2");
-        RecordingListener ears = new RecordingListener("sim", "h2", Handshake.MEMBERSHIP_CHANGES);
-        older.start(ears);
-        two.runFor(2_000);
-        int before = ears.frames().size();
-        CompletableFuture<ProposalResult> nowhere = host.propose(1, new byte[1], Duration.ofSeconds(5));
-        assertThat(two.runUntil(nowhere::isDone, 10)).isTrue();
-        assertThat(sim.failure(nowhere)).isInstanceOf(FlotillaException.UnknownGroup.class);
-        assertThat(ears.frames()).hasSize(before);
     }
 }

@@ -288,21 +288,6 @@ class SubscriptionTest {
     }
 
     @Test
-    void remoteSubscriptionNeedsOneUpgradedMember() {
-        start(IN_MEMORY, 0);
-        write(1, 1, 3);
-        for (int host = 1; host <= 3; host++) {
-            assertReceivesAll(subscribe(4));
-            fleet.stage.setOlderLiveness("h" + host, true);
-            fleet.restart(host);
-            fleet.stage.runFor(3_000);
-        }
-        awaitError(subscribe(4), FlotillaException.Unsupported.class);
-        fleet.assertFails(
-                fleet.host(4).reads().nextIndex(1, TIMEOUT), FlotillaException.Unsupported.class, Outcome.NOT_APPLIED);
-    }
-
-    @Test
     void typedSubscriptionStartsFromNowAndEndsAtAnUndecodableCommand() {
         start(IN_MEMORY, 0);
         Codec<Long> number = Codec.of((value, out) -> out.writeLong(value), DataInput::readLong);

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.codec.FrameType;
 import io.flotilla.codec.FrameWriter;
 import io.flotilla.codec.GroupUid;
-import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HostRequest.SnapshotChunk;
 import io.flotilla.codec.HostResponse;
 import io.flotilla.codec.RequestCodec;
@@ -28,7 +27,7 @@ class SnapshotChunkTest {
             GroupUid.of("sim", 1, GroupConfig.founding(1, 1, Fleet.MEMBERS).foundingMembership());
 
     private final CatchUpScenario late = new CatchUpScenario(StateMachineKind.IN_MEMORY, 100).started();
-    private final RecordingListener ears = new RecordingListener("sim", "h4", Handshake.MEMBERSHIP_CHANGES);
+    private final RecordingListener ears = new RecordingListener("sim", "h4");
     private final Transport fourth = late.stage.impersonate("h4");
     private long index;
     private long checksum;

@@ -29,8 +29,26 @@ class ObstaclesTest {
                 2,
                 2,
                 List.of(
-                        new ClusterView.Replica("a", VOTER, VOTER, false, ReplicaRole.LEADER, 2, "", Duration.ZERO),
-                        new ClusterView.Replica("b", LEARNER, VOTER, false, state, 0, problem, Duration.ZERO)));
+                        new ClusterView.Replica(
+                                "a",
+                                VOTER,
+                                VOTER,
+                                false,
+                                ReplicaRole.LEADER,
+                                2,
+                                "",
+                                Duration.ZERO,
+                                ClusterView.Damage.NONE),
+                        new ClusterView.Replica(
+                                "b",
+                                LEARNER,
+                                VOTER,
+                                false,
+                                state,
+                                0,
+                                problem,
+                                Duration.ZERO,
+                                ClusterView.Damage.NONE)));
         ClusterView view = new ClusterView(
                 new TreeMap<>(Map.of("a", ClusterView.Host.UP, "b", ClusterView.Host.UP)), List.of(group));
         return obstacles

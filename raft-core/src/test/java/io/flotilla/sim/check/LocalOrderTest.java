@@ -11,6 +11,7 @@ import io.flotilla.sim.Setting;
 import io.flotilla.sim.Shape;
 import io.flotilla.sim.SimHost;
 import io.flotilla.sim.World;
+import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -24,7 +25,19 @@ class LocalOrderTest {
     private final ReplicaFacts replica = tap.group.replica(1);
 
     private static GroupInfo info(long first, long applied, long commit, long last, String status) {
-        return new GroupInfo(1, 1, VOTERS, 1, "follower", NOBODY, last, commit, applied, first, status);
+        return new GroupInfo(
+                1,
+                1,
+                VOTERS,
+                1,
+                "follower",
+                NOBODY,
+                last,
+                commit,
+                applied,
+                first,
+                status,
+                Collections.emptySortedMap());
     }
 
     private void says(long first, long applied, long commit, long last) {

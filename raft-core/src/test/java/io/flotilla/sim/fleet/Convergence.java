@@ -11,6 +11,7 @@ import io.flotilla.placement.Move;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.placement.Planner;
 import io.flotilla.sim.check.Invariant;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -197,7 +198,10 @@ final class Convergence {
                         member.target(),
                         false,
                         ReplicaRole.FOLLOWER,
-                        leader.lastIndex()))
+                        leader.lastIndex(),
+                        "",
+                        Duration.ZERO,
+                        ClusterView.Damage.NONE))
                 .toList();
         return new ClusterView.Group(
                 leader.groupId(),

@@ -63,7 +63,7 @@ public final class FleetCoverage {
             "proposal during a restore",
             "read at an index",
             "reconfigure succeeded",
-            "release learned from a peer",
+            "build learned from a peer",
             "restore failed",
             "result unavailable",
             "session evicted",

@@ -123,18 +123,12 @@ final class FleetHost implements Caller {
 
     /** Opens the host unless it is open, and starts its replicas after the delay. */
     void open(long startDelayMs) {
-        if (node == null) {
-            open(startDelayMs, cluster.numbers.chance(cluster.settings.olderPercent()));
+        if (node != null) {
+            return;
         }
-    }
-
-    /** Opens a host that is down, with the older release or the current one. */
-    void open(long startDelayMs, boolean older) {
-        cluster.log(
-                "open " + id + (older ? " without support" : "") + ", replicas start after " + startDelayMs + " ms");
-        cluster.stage.setOlderLiveness(id, older);
-        cluster.upgrades.onOpen(this, older);
+        cluster.log("open " + id + ", replicas start after " + startDelayMs + " ms");
         application.build = application.nextBuild;
+        cluster.upgrades.onOpen(this);
         node = cluster.stage.start(id);
         cluster.upgrades.check(this);
         maintainAfter(startDelayMs, process);

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param groups the number of groups that exist at the start
  * @param electionMs the shortest election timeout
  * @param electionSpread each replica's election timeout is 1 to this many times {@code electionMs}
- * @param olderPercent the chance that a process does not rely on pulses for awake groups, as in a rolling upgrade
+ * @param unseenBuild whether the run ends with a change of build that one host learns of only from its peers
  * @param largeResults whether some commands have results that reach the limits on result memory
  * @param timers whether the state machines use group time, timers and leader tasks
  */
@@ -35,7 +35,7 @@ record FleetSettings(
         int electionSpread,
         long snapshotEntries,
         long retainLogBytes,
-        int olderPercent,
+        boolean unseenBuild,
         boolean largeResults,
         boolean timers) {
 
@@ -94,7 +94,7 @@ record FleetSettings(
                 (int) numbers.pick(1, 1, 3),
                 numbers.pick(5, 30, 1_000_000),
                 numbers.pick(0, 0, 0, 500, 5_000),
-                (int) numbers.pick(0, 0, 0, 40),
+                numbers.below(4) == 3,
                 largeResults,
                 numbers.chance(40));
     }
@@ -122,7 +122,6 @@ record FleetSettings(
                 logBlocks,
                 maxLogBytes,
                 laggingLogBytes,
-                true,
                 maxResultBytes,
                 partBytes,
                 InternalLimits.Deferral.PRODUCTION);
@@ -238,9 +237,9 @@ record FleetSettings(
     public String toString() {
         return theme + ", " + shape.get(Setting.HOSTS) + " hosts, " + groups + " groups, placement " + placement
                 + ", balancer " + balancer + ", election timeout " + electionMs + " to " + longestElectionMs()
-                + " ms, snapshots after " + snapshotEntries + " entries, " + retainLogBytes + " bytes retained, "
-                + olderPercent
-                + " % older hosts, large results " + largeResults + ", timers " + timers + ", " + limits
+                + " ms, snapshots after " + snapshotEntries + " entries, " + retainLogBytes
+                + " bytes retained, unseen build " + unseenBuild + ", large results " + largeResults + ", timers "
+                + timers + ", " + limits
                 + ", " + engine + (isFinite() ? ", " + FiniteResources.describe(shape) : "");
     }
 }

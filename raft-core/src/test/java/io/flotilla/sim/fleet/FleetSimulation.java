@@ -100,8 +100,8 @@ public final class FleetSimulation {
         }
         if (!recovered) {
             cluster.reach("unrecoverable group");
-        } else if (cluster.settings.olderPercent() > 0) {
-            cluster.upgrades.changeReleaseUnseen();
+        } else if (cluster.settings.unseenBuild()) {
+            cluster.upgrades.changeBuildUnseen();
             recovery.run();
         }
         cluster.hosts.forEach(FleetHost::close);

@@ -79,16 +79,11 @@ final class SingleFault {
         return fault == Kind.DISTANT ? 8 : fault == Kind.HUNG_APPLY ? 3 : 1;
     }
 
-    /** Older hosts report neither their lag nor their speed. */
     private boolean isPossible(Kind fault) {
         FleetSettings settings = cluster.settings;
         return switch (fault) {
-            case HUNG_APPLY ->
-                settings.olderPercent() == 0 && !settings.engine().applyWithStep();
-            case DISTANT ->
-                settings.olderPercent() == 0
-                        && !settings.isFinite()
-                        && settings.electionMs() >= 8 * DISTANT_ROUND_TRIP_MS;
+            case HUNG_APPLY -> !settings.engine().applyWithStep();
+            case DISTANT -> !settings.isFinite() && settings.electionMs() >= 8 * DISTANT_ROUND_TRIP_MS;
             default -> true;
         };
     }

@@ -152,7 +152,6 @@ final class Subscribers {
             return (cause instanceof FlotillaException.LogCompacted compacted && compacted.firstIndex() > nextIndex)
                     || (cause instanceof FlotillaException.GroupDestroyed && group.destroyRequested)
                     || (cause instanceof FlotillaException.UnknownGroup && !received)
-                    || (cause instanceof FlotillaException.Unsupported && cluster.settings.olderPercent() > 0)
                     || (cause instanceof FlotillaException.Stopped && !host.isUp());
         }
 

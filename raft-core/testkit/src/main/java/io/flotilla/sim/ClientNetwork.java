@@ -15,8 +15,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * The simulated transport of one client, and the faults of its paths. It also suffers the faults of the links of the
  * machine on which the client runs.
- *
- * @since 0.7
  */
 public final class ClientNetwork implements ClientTransport {
     /** The address of a load balancer, which passes each connection to a random running host. */

@@ -14,8 +14,6 @@ import java.util.function.Consumer;
 /**
  * A simulated process with a {@link ClusterClient}, from {@link Stage#startClient}. It shares the clock, the pauses and
  * the links of a host's machine, but not that host's crashes.
- *
- * @since 0.7
  */
 public final class ClientProcess {
     private final ClientNetwork network;

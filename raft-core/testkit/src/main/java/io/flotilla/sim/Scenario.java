@@ -46,8 +46,6 @@ public record Scenario(long seed, Shape shape, List<Fault> faults) {
     }
 
     /** Sets {@link Setting#DEFERRAL} for four of every eight seeds.
-     *
-     * @since 0.11
      */
     public static Shape withDeferralOf(long seed, Shape shape) {
         return shape.with(Setting.DEFERRAL, Math.floorMod(seed, 8) / 4);

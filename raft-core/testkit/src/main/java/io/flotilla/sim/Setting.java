@@ -79,8 +79,6 @@ public enum Setting {
     STEADY_LOAD(0, 100_000),
     /**
      * 1: replicas defer inputs as on a host with thousands of busy groups, so followers apply in larger, later batches.
-     *
-     * @since 0.11
      */
     DEFERRAL(0, 1);
 

@@ -34,7 +34,6 @@ public class RecordingListener implements TransportListener {
 
     private final String deployment;
     private final String hostId;
-    private final long features;
     private final List<Received> frames = new CopyOnWriteArrayList<>();
     private final List<String> events = new CopyOnWriteArrayList<>();
     private final AtomicLong count = new AtomicLong();
@@ -44,16 +43,9 @@ public class RecordingListener implements TransportListener {
     private volatile boolean refuseAll;
     private volatile @Nullable String lastCertifiedHostId;
 
-    /** A host of the first release. */
     public RecordingListener(String deployment, String hostId) {
-        this(deployment, hostId, 0);
-    }
-
-    /** @param features as in the {@link Handshake} */
-    public RecordingListener(String deployment, String hostId, long features) {
         this.deployment = deployment;
         this.hostId = hostId;
-        this.features = features;
     }
 
     /** From now on every handshake is refused, or none. */
@@ -92,15 +84,15 @@ public class RecordingListener implements TransportListener {
     @Override
     public byte[] handshake(String target) {
         return HandshakeCodec.encode(new Handshake(
-                1,
-                1,
+                Handshake.MIN_LEVEL,
+                Handshake.LEVEL,
                 deployment,
                 hostId,
                 hostId.hashCode(),
                 1,
                 Lane.MESSAGES,
                 Limits.MAX_FRAME_BYTES,
-                features,
+                Handshake.groupFeatures(0),
                 target));
     }
 

@@ -16,11 +16,7 @@ public interface ReadView {
     @SuppressWarnings("ArrayRecordComponent") // compare the arrays, not the records
     record Entry(byte[] key, byte[] value) {}
 
-    /**
-     * Receives the entries of a scan, on the scan's thread.
-     *
-     * @since 0.7
-     */
+    /** Receives the entries of a scan, on the scan's thread. */
     @FunctionalInterface
     interface Visitor {
         /**
@@ -46,7 +42,6 @@ public interface ReadView {
      * this view, also to write. Each step goes to the next key that exists at that moment.
      *
      * @param to null for no upper bound; the range is empty unless it is above {@code from}
-     * @since 0.7
      */
     default void scan(byte[] from, byte @Nullable [] to, Visitor visitor) {
         for (List<Entry> next = scan(from, to, 1); !next.isEmpty(); ) {
@@ -56,11 +51,7 @@ public interface ReadView {
         }
     }
 
-    /**
-     * As {@link #scan(byte[], byte[], Visitor)}, for the keys that start with {@code prefix}.
-     *
-     * @since 0.7
-     */
+    /** As {@link #scan(byte[], byte[], Visitor)}, for the keys that start with {@code prefix}. */
     default void scanPrefix(byte[] prefix, Visitor visitor) {
         scan(prefix, prefixEnd(prefix), visitor);
     }
@@ -68,8 +59,6 @@ public interface ReadView {
     /**
      * As {@link #scan(byte[], byte[], Visitor)}, in descending order: it starts at the last key below {@code to}. The
      * module's views stream the entries. The default, which suits a test double, lists the range for each step.
-     *
-     * @since 0.7
      */
     default void scanBackward(byte[] from, byte @Nullable [] to, Visitor visitor) {
         for (List<Entry> rest = scan(from, to, Integer.MAX_VALUE); !rest.isEmpty(); ) {
@@ -83,8 +72,6 @@ public interface ReadView {
     /**
      * Returns the upper bound for the keys that start with {@code prefix}, as a new array. It is null if the prefix is
      * empty or has only bytes {@code 0xff}, because no key is then above them all.
-     *
-     * @since 0.7
      */
     static byte @Nullable [] prefixEnd(byte[] prefix) {
         for (int last = prefix.length - 1; last >= 0; last--) {
@@ -103,7 +90,6 @@ public interface ReadView {
      * differ.
      *
      * @param to null for no upper bound
-     * @since 0.8
      */
     default long estimateBytes(byte[] from, byte @Nullable [] to) {
         long[] bytes = {0};

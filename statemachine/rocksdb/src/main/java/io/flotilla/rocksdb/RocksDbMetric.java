@@ -6,8 +6,6 @@ import java.util.Locale;
  * A figure of all databases of one {@link RocksDbStores}, to be read with {@link RocksDbStores#metric}. Counters start
  * at 0 when the stores are created. They miss RocksDB's counts for a database whose options have the application's own
  * {@code Statistics}. Later releases may add constants.
- *
- * @since 0.7
  */
 public enum RocksDbMetric {
     /** Counts the seconds that updates have waited for flushes, compactions or the memory limit, summed over groups. */
@@ -26,29 +24,13 @@ public enum RocksDbMetric {
     MEMTABLE_BYTES(false),
     /** The bytes in the table and blob files of the open databases. WALs and checkpoints are not included. */
     DISK_BYTES(false),
-    /**
-     * Counts the gets that the row cache has answered.
-     *
-     * @since 0.8
-     */
+    /** Counts the gets that the row cache has answered. */
     ROW_CACHE_HITS(true),
-    /**
-     * Counts the gets that have read RocksDB.
-     *
-     * @since 0.8
-     */
+    /** Counts the gets that have read RocksDB. */
     ROW_CACHE_MISSES(true),
-    /**
-     * The bytes of heap that the row cache holds.
-     *
-     * @since 0.8
-     */
+    /** The bytes of heap that the row cache holds. */
     ROW_CACHE_BYTES(false),
-    /**
-     * Counts the gets of absent keys that a filter has answered. They are among the {@link #ROW_CACHE_HITS}.
-     *
-     * @since 0.9
-     */
+    /** Counts the gets of absent keys that a filter has answered. They are among the {@link #ROW_CACHE_HITS}. */
     FILTERED_GETS(true);
 
     private final boolean counter;

@@ -104,7 +104,6 @@ public final class RocksDbStores implements AutoCloseable {
      *     written to RocksDB together, and the rest holds rows that are read often, and filters of absent keys. With 0,
      *     each batch is written at once. The writes of a running batch are on the heap in addition
      * @throws IllegalArgumentException if a size is too small
-     * @since 0.8
      */
     public RocksDbStores(Path root, long memoryBytes, long rowCacheBytes, Consumer<Options> adjust) {
         this(root, memoryBytes, new RowBudget(rowCacheBytes), adjust);
@@ -158,8 +157,6 @@ public final class RocksDbStores implements AutoCloseable {
     /**
      * The free disk space with which the local replica of this group can give back the space of deleted data, and the
      * compactions that are about to start can run. Work that can wait should leave it free. Reads no file.
-     *
-     * @since 0.8
      */
     public long compactionBytes(long groupId) {
         return memtableLimit.databases().stream()
@@ -172,8 +169,6 @@ public final class RocksDbStores implements AutoCloseable {
      * Makes the next compactions also take files of which deletes have freed only a small share. Call it while work
      * waits for disk space. The first call after a start compacts each database once, because its earlier deletes are
      * not known. Does not block.
-     *
-     * @since 0.8
      */
     public void reclaimMore() {
         memtableLimit.databases().forEach(database -> database.garbage.hurry());
@@ -192,7 +187,6 @@ public final class RocksDbStores implements AutoCloseable {
      * or lacks the key, is left out. A crash may have lost the newest value. The stream is lazy, and blocks.
      *
      * @param groups the groups to read
-     * @since 0.10
      */
     public Stream<byte[]> peek(LongPredicate groups, byte[] key) {
         return StoredReplicas.values(root, groups, key);
@@ -211,8 +205,6 @@ public final class RocksDbStores implements AutoCloseable {
     /**
      * Returns the current value of a metric, in the unit that it names. Reads no file. Once this is closed, it returns
      * NaN, so that a late scrape does not fail.
-     *
-     * @since 0.7
      */
     public synchronized double metric(RocksDbMetric metric) {
         Objects.requireNonNull(metric, "metric");
@@ -316,11 +308,7 @@ public final class RocksDbStores implements AutoCloseable {
         }
     }
 
-    /**
-     * Adds a meter for each {@link RocksDbMetric}.
-     *
-     * @since 0.8
-     */
+    /** Adds a meter for each {@link RocksDbMetric}. */
     public void register(Meters meters) {
         for (RocksDbMetric each : RocksDbMetric.values()) {
             String description = "RocksDB, summed over the local replicas: " + each;

@@ -23,9 +23,7 @@ import org.rocksdb.Options;
  *
  * <p>A store belongs to the first host that starts a replica in it. A stall or a full disk pauses all its groups.
  * Damage costs only the replicas that cannot be read. This store and {@link RocksDbStores} install each other's
- * snapshots, from release 0.12 on.
- *
- * @since 0.11
+ * snapshots.
  */
 public final class SharedRocksDb implements AutoCloseable {
     private final RocksDbStores resources;

@@ -22,7 +22,6 @@ public interface WriteView extends ReadView {
      * @param limit the most keys to remove, at least 0
      * @return the number of removed keys; if it is below {@code limit}, the range is now empty
      * @throws IllegalArgumentException if {@code limit} is negative
-     * @since 0.7
      */
     default int deleteRange(byte[] from, byte @Nullable [] to, int limit) {
         List<Entry> entries = scan(from, to, limit);
@@ -35,7 +34,6 @@ public interface WriteView extends ReadView {
      * may forget it. Deletes that free most of a file need no such call.
      *
      * @param to null for no upper bound
-     * @since 0.8
      */
     default void reclaim(byte[] from, byte @Nullable [] to) {}
 
@@ -44,7 +42,6 @@ public interface WriteView extends ReadView {
      * call starts with it before its first write.
      *
      * @throws UnsupportedOperationException if this view cannot undo writes
-     * @since 0.8
      */
     default void setSavepoint() {
         throw new UnsupportedOperationException(getClass().getName() + " cannot undo writes");
@@ -55,7 +52,6 @@ public interface WriteView extends ReadView {
      *
      * @throws UnsupportedOperationException if this view cannot undo writes
      * @throws java.io.UncheckedIOException if the storage has failed in this view, even if the caller has caught that
-     * @since 0.8
      */
     default void rollbackToSavepoint() {
         throw new UnsupportedOperationException(getClass().getName() + " cannot undo writes");

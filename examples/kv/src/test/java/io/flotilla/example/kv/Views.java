@@ -37,19 +37,38 @@ public final class Views {
     }
 
     public static ClusterView.Replica voter(String node, @Nullable ReplicaRole state) {
-        return new ClusterView.Replica(node, MemberRole.VOTER, MemberRole.VOTER, false, state, 9);
+        return new ClusterView.Replica(
+                node, MemberRole.VOTER, MemberRole.VOTER, false, state, 9, "", Duration.ZERO, ClusterView.Damage.NONE);
     }
 
     public static ClusterView.Replica lost(String node) {
-        return new ClusterView.Replica(node, MemberRole.VOTER, MemberRole.VOTER, true, null, 0);
+        return new ClusterView.Replica(
+                node, MemberRole.VOTER, MemberRole.VOTER, true, null, 0, "", Duration.ZERO, ClusterView.Damage.NONE);
     }
 
     public static ClusterView.Replica leaving(String node) {
-        return new ClusterView.Replica(node, MemberRole.VOTER, MemberRole.LEAVING, false, ReplicaRole.FOLLOWER, 9);
+        return new ClusterView.Replica(
+                node,
+                MemberRole.VOTER,
+                MemberRole.LEAVING,
+                false,
+                ReplicaRole.FOLLOWER,
+                9,
+                "",
+                Duration.ZERO,
+                ClusterView.Damage.NONE);
     }
 
     public static ClusterView.Replica joining(String node, String problem) {
         return new ClusterView.Replica(
-                node, MemberRole.LEARNER, MemberRole.VOTER, false, ReplicaRole.LEARNER, 0, problem, Duration.ZERO);
+                node,
+                MemberRole.LEARNER,
+                MemberRole.VOTER,
+                false,
+                ReplicaRole.LEARNER,
+                0,
+                problem,
+                Duration.ZERO,
+                ClusterView.Damage.NONE);
     }
 }

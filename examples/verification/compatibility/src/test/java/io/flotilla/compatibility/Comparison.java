@@ -9,7 +9,7 @@ import java.util.TreeSet;
  * Compares the current lines of {@link Signatures} with the recorded ones.
  *
  * @param broken descriptions of the changes that break released programs; must be empty
- * @param added current lines that no release had
+ * @param added current lines that are not recorded
  */
 record Comparison(List<String> broken, SortedSet<String> added) {
     /** Compares the released signatures with the current ones. */

@@ -8,21 +8,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Compiles and runs {@code Released.java}, a program for one release. It is archived with the data that it has written,
- * and its header describes them. The data records fixed ports, so these tests run one at a time.
+ * Checks the data of each release with the program that has written it, ported to the current API. Its header describes
+ * the data. The data records fixed ports, so these tests run one at a time.
  */
 @Tag("long")
 class ReleasedProgramTest {
-    private static final String RELEASE_07 = "a7d10047";
-    private static final String RELEASE_08 = "eb7e2986";
-    private static final String RELEASE_09 = "d6df9380";
-    private static final String RELEASE_010 = "d68df7ef";
-    private static final String RELEASE_011 = "24791eb7";
-    private static final String RELEASE_012 = "564c5f91";
 
     private final Path directory;
 
@@ -30,72 +26,32 @@ class ReleasedProgramTest {
         this.directory = directory;
     }
 
-    /** The program of 0.11 has written this data on 0.12. The archive omits the ballast files, which hold no data. */
-    @Test
-    void dataOfRelease012IsKept() throws Exception {
-        assertThat(run(RELEASE_012, "check", directory.resolve("fixture"))).contains("right: check");
+    /** The program of 0.11 has also written the data of 0.12. Those archives omit the ballast files. */
+    @ParameterizedTest
+    @CsvSource({
+        "b036e4cc, 24791eb7",
+        "564c5f91, 24791eb7",
+        "24791eb7, 24791eb7",
+        "d68df7ef, d68df7ef",
+        "d6df9380, d6df9380"
+    })
+    void dataIsKept(String release, String program) throws Exception {
+        check(release, program);
     }
 
-    @Test
-    void apiAndToolAnswerAsInRelease011() throws Exception {
-        assertThat(run(RELEASE_011)).contains("right: calls");
-    }
-
-    @Test
-    void dataOfRelease011IsKept() throws Exception {
-        assertThat(run(RELEASE_011, "check", directory.resolve("fixture"))).contains("right: check");
-    }
-
-    @Test
-    void apiAndToolAnswerAsInRelease010() throws Exception {
-        assertThat(run(RELEASE_010)).contains("right: calls");
-    }
-
-    @Test
-    void dataOfRelease010IsKept() throws Exception {
-        assertThat(run(RELEASE_010, "check", directory.resolve("fixture"))).contains("right: check");
-    }
-
-    @Test
     @Tag("release")
-    void apiAndToolAnswerAsInRelease09() throws Exception {
-        assertThat(run(RELEASE_09)).contains("right: calls");
+    @ParameterizedTest
+    @ValueSource(strings = {"eb7e2986", "a7d10047"})
+    void dataOfTheFirstServersIsKept(String release) throws Exception {
+        check(release, release);
     }
 
-    @Test
-    void dataOfRelease09IsKept() throws Exception {
-        assertThat(run(RELEASE_09, "check", directory.resolve("fixture"))).contains("right: check");
-    }
-
-    @Test
-    @Tag("release")
-    void apiAndToolAnswerAsInRelease08() throws Exception {
-        assertThat(run(RELEASE_08)).contains("right: calls");
-    }
-
-    @Test
-    @Tag("release")
-    void dataOfRelease08IsKept() throws Exception {
-        assertThat(run(RELEASE_08, "check", directory.resolve("fixture"))).contains("right: check");
-    }
-
-    @Test
-    @Tag("release")
-    void apiAndToolAnswerAsInRelease07() throws Exception {
-        assertThat(run(RELEASE_07)).contains("right: calls");
-    }
-
-    @Test
-    @Tag("release")
-    void dataOfRelease07IsKept() throws Exception {
-        assertThat(run(RELEASE_07, "check", directory.resolve("fixture"))).contains("right: check");
-    }
-
-    private String run(String release, Object... arguments) throws IOException, InterruptedException {
+    private void check(String release, String program) throws IOException, InterruptedException {
         ReleasedArchive.unpack("library-hosts-" + release, directory);
         Path log = directory.resolve("output");
-        Process process = ChildJvm.ofSource(directory.resolve("Released.java"), "-Xmx1g")
-                .with(arguments)
+        Path programs = Path.of(System.getProperty("project.basedir", "."), "src/test/resources/programs");
+        Process process = ChildJvm.ofSource(programs.resolve("Released-" + program + ".java"), "-Xmx1g")
+                .with("check", directory.resolve("fixture"))
                 .temporaryDirectory(directory.resolve("tmp"))
                 .logTo(log)
                 .start();
@@ -106,6 +62,6 @@ class ReleasedProgramTest {
         }
         String output = Files.readString(log);
         assertThat(process.exitValue()).as("%s", output).isZero();
-        return output;
+        assertThat(output).contains("right: check");
     }
 }

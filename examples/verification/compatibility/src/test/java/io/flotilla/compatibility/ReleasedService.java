@@ -75,13 +75,12 @@ final class ReleasedService implements AutoCloseable {
                 deployment, List.copyOf(members.values()), NettyTransport.factory(NettyTransportConfig.loopback()));
     }
 
-    /** Starts the build that has written the sample of release 0.7. */
-    @SuppressWarnings("deprecation") // that build used this constructor
+    /** Starts the build that has written the sample of release 0.7, with the builder in place of its constructor. */
     void start() {
-        start(own -> new ShardService(own, Journal::new, 3));
+        start(own -> ShardService.builder(own, Journal::new).groups(3).build());
     }
 
-    /** Starts a later build, which adopts timers, events, index terms and request ids at the next version. */
+    /** Starts a build that has followed the manual of 0.12, but has not required its version yet. */
     void startWithFeatures() {
         start(own -> ShardService.builder(own, Journal::new)
                 .adoptFeaturesAt(VERSION + 1)

@@ -3,10 +3,8 @@ package io.flotilla.compatibility;
 import static io.flotilla.compatibility.ReleasedService.TIMEOUT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.flotilla.FlotillaException;
 import io.flotilla.server.ClusterAdmin;
 import io.flotilla.server.StoppedServer;
 import io.flotilla.shards.ShardStatus;
@@ -44,17 +42,11 @@ class ReleasedServiceDataTest {
     }
 
     @Test
-    void serversAdoptRequestIdsDuringTheirResize() {
+    void serversThatNameAVersionForTheirFeaturesTakeRequestIdsDuringTheirResize() {
         try (ReleasedService service = new ReleasedService(directory, "golden", PORT)) {
             service.startWithFeatures();
             Shards shards = Shards.of(service.client);
             byte[] command = "once".getBytes(UTF_8);
-            assertThatThrownBy(() ->
-                            shards.propose(command, "id", command, TIMEOUT).join())
-                    .hasCauseInstanceOf(FlotillaException.Unsupported.class);
-
-            ClusterAdmin.of(service.client).requireVersion(ReleasedService.VERSION + 1, TIMEOUT, line -> {});
-
             for (int groups : new int[] {4, 2}) {
                 shards.resize(groups, TIMEOUT).join();
                 for (int i = 0; i < KEYS; i++) {
@@ -88,7 +80,9 @@ class ReleasedServiceDataTest {
                 .isEqualTo(ReleasedService.VERSION);
         for (int i = 0; i < KEYS; i++) {
             byte[] key = ("key-" + i).getBytes(UTF_8);
-            shards.propose(key, "new".getBytes(UTF_8), TIMEOUT).join();
+            for (int attempt = 0; attempt < 2; attempt++) { // request ids need a later format
+                shards.propose(key, "id", "new".getBytes(UTF_8), TIMEOUT).join();
+            }
             assertThat(shards.read(key, new byte[0], TIMEOUT).join())
                     .asString(UTF_8)
                     .isEqualTo(storedFormat.formatted(i) + " new");

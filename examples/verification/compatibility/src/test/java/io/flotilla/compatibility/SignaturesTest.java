@@ -8,23 +8,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
-import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Programs built for a release work with the current code. {@code released-COMMIT.txt} lists the signatures of a
- * release and is never changed; {@code added.txt} lists those added since, and is written by this test.
- *
- * <p>When {@link #releasedSignaturesStillExist} fails, restore the signatures that it names alongside their
- * replacements: an old constructor, a deprecated method that calls the new one, a default method instead of an abstract
- * one. When {@link #addedSignaturesAreRecorded} fails, check that the new lines are meant for users, and run the
- * command that it prints. At a release, {@code added.txt} is renamed {@code released-COMMIT.txt}, and a new one is
- * started.
+ * Each surface has one list of signatures, so that a review sees every change of the API. A commit may remove a line.
+ * If the user docs of the last release show that signature, the commit also needs an upgrade step in releases.md.
  */
 class SignaturesTest {
     private static final String REWRITE = "signatures.rewrite";
@@ -37,26 +29,19 @@ class SignaturesTest {
 
     @ParameterizedTest
     @EnumSource
-    void releasedSignaturesStillExist(Surface surface) throws IOException {
-        assertThat(Comparison.of(released(surface), surface.lines()).broken())
-                .as("what a release promised, and programs that were made for it miss")
-                .isEmpty();
-    }
-
-    @ParameterizedTest
-    @EnumSource
-    void addedSignaturesAreRecorded(Surface surface) throws IOException {
-        Comparison comparison = Comparison.of(released(surface), surface.lines());
-        Path file = directory(surface).resolve("added.txt");
+    void signaturesAreListed(Surface surface) throws IOException {
+        Path file = listOf(surface.name().toLowerCase(Locale.ROOT));
         if (System.getProperty(REWRITE) != null) {
-            assertThat(comparison.broken())
-                    .as("%s is not rewritten while released signatures are broken", file)
-                    .isEmpty();
-            Files.write(file, comparison.added());
+            Files.write(file, surface.lines());
         }
-        assertThat(read(file))
-                .as("signatures since the release; if the difference is meant, this writes it down:%n%s%n", COMMAND)
-                .isEqualTo(comparison.added());
+        Comparison comparison = Comparison.of(new TreeSet<>(Files.readAllLines(file)), surface.lines());
+
+        assertThat(comparison.broken())
+                .as("changes that can break programs; if they are meant, this writes them down:%n%s%n", COMMAND)
+                .isEmpty();
+        assertThat(comparison.added())
+                .as("new signatures; if they are meant for users, this writes them down:%n%s%n", COMMAND)
+                .isEmpty();
     }
 
     @Test
@@ -70,27 +55,7 @@ class SignaturesTest {
         }
     }
 
-    private static SortedSet<String> released(Surface surface) throws IOException {
-        SortedSet<String> lines = new TreeSet<>();
-        try (Stream<Path> files = Files.list(directory(surface))) {
-            for (Path file : files.toList()) {
-                if (String.valueOf(file.getFileName()).startsWith("released-")) {
-                    lines.addAll(read(file));
-                }
-            }
-        }
-        assertThat(!lines.isEmpty())
-                .as("%s has released signatures", directory(surface))
-                .isEqualTo(surface.isReleased());
-        return lines;
-    }
-
-    private static SortedSet<String> read(Path file) throws IOException {
-        return new TreeSet<>(Files.readAllLines(file));
-    }
-
-    private static Path directory(Surface surface) {
-        return Path.of(System.getProperty("project.basedir", "."), "src/test/resources/signatures")
-                .resolve(surface.name().toLowerCase(Locale.ROOT));
+    static Path listOf(String surface) {
+        return Path.of(System.getProperty("project.basedir", "."), "src/test/resources/signatures", surface + ".txt");
     }
 }

@@ -186,9 +186,6 @@ enum Surface {
                     " impersonate(",
                     " setListenAddress(",
                     " setPeerAddresses(",
-                    " endOf(",
-                    " moveUntold(",
-                    " tell(",
                     " runFor(",
                     " runUntil(",
                     " waive(",
@@ -206,11 +203,6 @@ enum Surface {
     private static final String PREFIX = "io.flotilla.";
 
     abstract Collection<Class<?>> types() throws IOException;
-
-    /** False until the first release that includes this part. */
-    boolean isReleased() {
-        return true;
-    }
 
     /** The lines of the code of today. */
     SortedSet<String> lines() throws IOException {

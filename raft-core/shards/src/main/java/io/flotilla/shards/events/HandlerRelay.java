@@ -394,7 +394,7 @@ public final class HandlerRelay implements EventDelivery {
             if (own == null) {
                 String problem = routes.of(event) instanceof HandlerSink.Missing missing
                         ? missing.problem()
-                        : "its handler replies, which needs release 0.11 on all servers";
+                        : "its handler replies, and the group is not in format 5 yet";
                 return new SinkCalls.Delivered(0, problem, null, true, 0);
             } else if (known != null && known.id.equals(event.id())) {
                 return known.outcome;

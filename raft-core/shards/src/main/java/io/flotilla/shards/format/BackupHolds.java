@@ -4,8 +4,7 @@ import java.util.stream.IntStream;
 
 /**
  * Divides {@link ShardMap#suspension} into slots, so that each backup renews and ends only its own suspension. A slot
- * is 0 while it is free, and changes with each sign of life. Release 0.7 knows only slot 0: it suspends the moves for
- * any slot, and overwrites the others.
+ * is 0 while it is free, and changes with each sign of life.
  */
 public final class BackupHolds {
     public static final int MAX_BACKUPS = 5;
@@ -37,7 +36,7 @@ public final class BackupHolds {
             return number | ((long) slot << TOKEN_SLOT_SHIFT);
         }
 
-        /** The slot is the count of leading zeros, so that a server of release 0.7 reads the number. */
+        /** The slot is the count of leading zeros. */
         public String text() {
             return "0".repeat(slot) + number;
         }

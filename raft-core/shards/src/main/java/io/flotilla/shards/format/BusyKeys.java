@@ -7,7 +7,7 @@ import java.util.Arrays;
 
 /**
  * How a group reports the keys that take most of its time. Its warning has no key, because any client may read that.
- * The keys are items of its backlog, for administrators. They have the kind {@code SLOW}, which release 0.9 can decode.
+ * The keys are items of its backlog, for administrators. They have the kind {@code SLOW}.
  */
 public final class BusyKeys {
     private static final String WARNING_START = "it is busy: ";

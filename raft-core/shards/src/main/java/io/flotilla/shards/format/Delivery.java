@@ -54,7 +54,7 @@ public record Delivery(long group, int repairs, long fence, List<Item> items) {
     public record Answer(Receiver receiver, List<Verdict> verdicts, long tookMs, long busyMs) {
         public static final long UNKNOWN = -1;
 
-        /** Precedes {@code busyMs}. Release 0.9 reads both as a verdict after the last item, and ignores it. */
+        /** Precedes {@code busyMs}. */
         private static final int BUSY = 2;
 
         /** Marks a verdict that {@linkplain Verdict#hasFailed has failed}. Only a group that records calls has any. */

@@ -107,22 +107,17 @@ public final class Envelope {
         return marked(ERROR, message.getBytes(UTF_8));
     }
 
-    /**
-     * The command needs a version or a feature that the group has not enabled. A client of release 0.7 takes this for
-     * an {@link #error}.
-     */
+    /** The command needs a version or a feature that the group has not enabled. */
     public static byte[] unsupported(String message) {
         return marked(UNSUPPORTED, message.getBytes(UTF_8));
     }
 
-    /** The key has applied other bytes under this request id. A client of release 0.8 takes this for an error. */
+    /** The key has applied other bytes under this request id. */
     public static byte[] reusedId(boolean format3) {
         return format3 ? marked(REUSED_ID, REUSED_ID_MESSAGE.getBytes(UTF_8)) : error(REUSED_ID_OF_FORMAT_2);
     }
 
-    /**
-     * As {@link #reusedId}, if the first call has got this {@link #rejection}. A client of release 0.10 ignores that.
-     */
+    /** As {@link #reusedId}, if the first call has got this {@link #rejection}. */
     public static byte[] reusedIdOfRejection(byte[] rejection) {
         return marked(
                 REUSED_ID, (AFTER_REJECTION + rejectionOf(reasonOf(rejection)).code()).getBytes(UTF_8));

@@ -7,7 +7,7 @@ package io.flotilla.shards.format;
  *     the name. Empty for a host
  * @param term empty for all keys
  * @param from the hash at which the page starts
- * @param reportsFailures whether the answer may list the keys whose query has failed. Release 0.8 ignores it
+ * @param reportsFailures whether the answer may list the keys whose query has failed
  */
 @SuppressWarnings("ArrayRecordComponent") // instances are never compared
 public record FindQuery(String client, byte[] term, long from, int limit, byte[] query, boolean reportsFailures) {

@@ -180,7 +180,7 @@ public final class ShardState {
         return state;
     }
 
-    /** The form for answers. An older client reads it, and ignores the last fields. */
+    /** The form for answers. */
     public byte[] encode() {
         return encode(FORMAT);
     }

@@ -20,8 +20,8 @@ import java.util.function.LongUnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * Asks servers whether they can spare what a move needs. One that does not answer, or runs release 0.7, does not hold
- * the move up. Thread safe.
+ * Asks servers whether they can spare what a move needs. One that does not answer does not hold the move up. Thread
+ * safe.
  */
 public final class CapacityCheck {
     static final String SERVICE = "shards.room";

@@ -51,7 +51,7 @@ public record PartitionUpdates(PartitionMachine application, CallWatch watch) im
         // The exception's own text could differ between replicas.
         String failure = rejection.failure().getClass().getName();
         if (!scope.state.isFormat4()) {
-            watch.onUnreturned(message, failure, "not all servers run release 0.10 yet");
+            watch.onUnreturned(message, failure, "the group is not in format 4 yet");
         } else if (scope.store.bytes() > rejection.writtenBytes()) {
             watch.onUnreturned(message, failure, "the rejection has changed or sent something");
             scope.hidden.totals().handledRejections++;

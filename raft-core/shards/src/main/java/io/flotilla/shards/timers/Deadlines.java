@@ -16,14 +16,11 @@ import io.flotilla.statemachine.CommandFailedException;
 import io.flotilla.statemachine.DamagedStateException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
 
 /**
  * Fires the timers that are due, and deletes expired request ids. It passes over {@link RecordedTimers}.
- *
- * @param onUpgradeNeeded gets the key of a timer that must wait for format 3
  */
-public record Deadlines(PartitionMachine application, CallWatch watch, Consumer<byte[]> onUpgradeNeeded) {
+public record Deadlines(PartitionMachine application, CallWatch watch) {
     /** The most timers that one of the engine's timer entries fires, in format 3. */
     public static final int TIMERS_PER_ENTRY = 4;
 
@@ -77,7 +74,6 @@ public record Deadlines(PartitionMachine application, CallWatch watch, Consumer<
                 complete = false;
                 break;
             } else {
-                onUpgradeNeeded.accept(HiddenKeys.routingKey(row));
                 HiddenKeys.setDeadline(value, nowMs + UPGRADE_WAIT_MS);
                 scope.hidden.add(row, value);
             }

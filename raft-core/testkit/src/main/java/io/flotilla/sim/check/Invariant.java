@@ -75,7 +75,8 @@ public enum Invariant {
     CREATED_ONCE("a group id is bootstrapped at most once, and the registry agrees with the replicas"),
     DELETED_SAFELY("a replica is deleted, and a host is dropped, only when the group no longer needs it"),
     REPAIR_COUNT("a replica with applied entries reports how often its group was repaired"),
-    KNOWN_FEATURES("a host learns which peers lack a feature, also from other peers, and remembers it across restarts"),
+    KNOWN_FEATURES(
+            "a host learns its peers' application versions, also from other peers, and remembers it across restarts"),
     PEERS_FORGOTTEN(
             "a host stops dialling and reporting the peers that it does not need, and still refuses their lost stores"),
     CONVERGES("after faults end, replicas and placement converge without any request"),
@@ -101,11 +102,8 @@ public enum Invariant {
     CLIENTS_LEAVE_NOTHING("a client that has closed or died leaves no connection, memory or peer on any server"),
     SNAPSHOTS_CONTAINED(
             "groups that do not depend on a lasting snapshot fault keep serving, gain members and compact their logs"),
-    /** @since 0.8 */
     RUNNING_CLIENTS("during a lasting fault, a running client soon writes, reads and receives whatever a new one does"),
-    /** @since 0.10 */
     EDITED_MEMBERS_REFUSED("edited initial members start no second group, and do not stop the running one"),
-    /** @since 0.10 */
     SLOW_READS("a slow query is repeated only after a fault, leaves a failed leader, and takes turns with commands");
 
     private final String sentence;

@@ -59,7 +59,8 @@ class ReleasedTaggedDataTest {
                 "d6df9380",
                 "d68df7ef",
                 "24791eb7",
-                "564c5f91"
+                "564c5f91",
+                "b036e4cc"
             })
     void everyNodeHasEveryValueRevisionAndTtl(String release) throws Exception {
         JsonObject saved = unpack(release);
@@ -87,7 +88,8 @@ class ReleasedTaggedDataTest {
         "d6df9380, false",
         "d68df7ef, false",
         "24791eb7, false",
-        "564c5f91, false"
+        "564c5f91, false",
+        "b036e4cc, false"
     })
     void backupIsRestoredWithEveryValueRevisionAndTtl(String release, boolean regroups) throws Exception {
         JsonObject expected = unpack(release).getAsJsonObject("backup");

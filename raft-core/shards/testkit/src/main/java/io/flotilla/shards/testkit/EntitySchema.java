@@ -13,8 +13,6 @@ import java.util.List;
  * <pre>{@code
  * EntitySchema.check(Entities.of(new Account()), Path.of("entities.schema"));
  * }</pre>
- *
- * @since 0.10
  */
 public final class EntitySchema {
     private static final String REMOVED = ": removed";

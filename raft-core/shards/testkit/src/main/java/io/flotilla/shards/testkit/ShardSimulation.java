@@ -101,7 +101,6 @@ public final class ShardSimulation {
      * <p>The run fails if the builds treat a command, timer or message differently, as when a change lacks its version.
      *
      * @param version the application version of the earlier build, which its groups require
-     * @since 0.9
      */
     public ShardSimulation upgradeFrom(
             Supplier<? extends PartitionMachine> oldMachines, int version, Workload oldWorkload) {

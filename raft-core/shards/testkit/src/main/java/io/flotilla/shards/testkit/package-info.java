@@ -2,8 +2,6 @@
  * Tests a sharded service on {@link io.flotilla.shards.testkit.LocalCluster real servers} or {@link
  * io.flotilla.shards.testkit.ShardSimulation in the simulator}. For its rules alone, use {@link
  * io.flotilla.shards.InMemoryShards}.
- *
- * @since 0.8
  */
 @NullMarked
 package io.flotilla.shards.testkit;

@@ -23,16 +23,12 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringApplication;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /** Release 0.9 wrote the directory: it added 10 to the stock of tea, and ada placed and paid the order a, of 2. */
 @Tag("long")
-@ExtendWith(OutputCaptureExtension.class)
 class ReleasedOrdersDataTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
@@ -64,14 +60,13 @@ class ReleasedOrdersDataTest {
     }
 
     @Test
-    void applicationWithEntitiesChangesNothingAndNamesTheCommand(CapturedOutput output) throws IOException {
+    void applicationWithEntitiesChangesNothing() throws IOException {
         List<String> before = files();
 
         assertThatThrownBy(() -> start(io.flotilla.example.orders.OrdersApplication.class))
                 .hasRootCauseInstanceOf(FlotillaException.BadDirectory.class);
 
         assertThat(files()).isEqualTo(before);
-        assertThat(output.getAll()).contains("examples/compatibility/orders.sh").doesNotContain("\tat ");
     }
 
     private ConfigurableApplicationContext start(Class<?> application) {
