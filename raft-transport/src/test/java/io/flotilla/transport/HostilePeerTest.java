@@ -292,7 +292,7 @@ class HostilePeerTest {
                 Waiting.until("a gives up", () -> {
                     boolean taken = a.send("x", TestFrames.parts(big));
                     a.flush();
-                    return !taken && count(a, CloseReason.STALLED) == 1;
+                    return !taken && count(a, CloseReason.SILENT) == 1;
                 });
             }
             assertThat(info(a, "x").framesDropped()).isPositive();

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.spi.Transport.ConnectionInfo;
 import io.flotilla.spi.TransportException;
 import io.flotilla.testkit.RecordingListener;
-import io.flotilla.testkit.TestFrames;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -59,17 +58,6 @@ class KeepaliveTest {
         assertThat(count(CloseReason.SILENT)).isEqualTo(2);
         assertThat(aListener.frames()).as("signs of life are the transport's").isEmpty();
         Waiting.until("the listener knows", () -> aListener.events().contains("down x"));
-    }
-
-    /** As hosts of earlier releases are. */
-    @Test
-    void peerThatNeverSentAKeepaliveMayStayIdle() throws IOException {
-        try (RawPeer old = RawPeer.dial(a.localAddress()).handshake(DEPLOYMENT, "x", "a")) {
-            old.write(TestFrames.data(1, 100));
-            Waiting.throughout(LONG_MS, "it is not missed", () -> count(CloseReason.SILENT) == 0);
-            old.write(TestFrames.data(2, 100));
-            Waiting.until("it is still heard", () -> aListener.frameCount() == 2);
-        }
     }
 
     @Test

@@ -75,7 +75,7 @@ class LongConnectionTest {
                         return seen("down x") > before;
                     });
                     for (long i = 0; i < taken.get(); i++) {
-                        assertThat(peer.readFrame()).isEqualTo(big);
+                        assertThat(peer.readDataFrame()).isEqualTo(big);
                     }
                 }
             }

@@ -2,6 +2,8 @@ package io.flotilla.transport;
 
 import io.flotilla.codec.FrameCodec;
 import io.flotilla.codec.FrameType;
+import io.flotilla.codec.HostCodec;
+import io.flotilla.spi.BadFrameException;
 import io.flotilla.testkit.RecordingListener;
 import io.flotilla.testkit.TestFrames;
 import java.io.IOException;
@@ -60,6 +62,21 @@ final class RawPeer implements AutoCloseable {
         System.arraycopy(header, 0, frame, 0, header.length);
         System.arraycopy(rest, 0, frame, header.length, rest.length);
         return frame;
+    }
+
+    /** Reads the next frame that is no keepalive, and reports progress as a host does. */
+    byte[] readDataFrame() throws IOException {
+        while (true) {
+            byte[] frame = readFrame();
+            try {
+                write(Keepalive.of(new RecordingListener("any", "x").handshake("any")));
+                if (!HostCodec.isLiveness(new UnsafeBuffer(frame), 0, frame.length)) {
+                    return frame;
+                }
+            } catch (BadFrameException e) {
+                throw new IOException(e);
+            }
+        }
     }
 
     /** The number of bytes that have arrived and are unread. */

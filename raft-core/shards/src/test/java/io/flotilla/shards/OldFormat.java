@@ -24,7 +24,7 @@ final class OldFormat {
     /** The result in place of a step beyond {@code format}; null for any other entry. */
     @Nullable
     Result skip(int format, long group, Command command, ReadView store) {
-        int raisedTo = group == Shards.MAP_GROUP ? 0 : formatOf(command.copyBytes());
+        int raisedTo = group == Shards.MAP_GROUP || command.length() == 0 ? 0 : formatOf(command.copyBytes());
         if (raisedTo == 0
                 || !skipped.computeIfAbsent(
                         group + "/" + command.term() + "/" + command.index(), any -> raisedTo > format)) {
