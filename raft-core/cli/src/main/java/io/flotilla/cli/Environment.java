@@ -1,5 +1,6 @@
 package io.flotilla.cli;
 
+import io.flotilla.server.UnrenderedSetting;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -31,7 +32,14 @@ record Environment(Map<String, String> variables) implements CommandLine.IDefaul
     public @Nullable String defaultValue(CommandLine.Model.ArgSpec argument) {
         String variable = argument instanceof OptionSpec option ? BY_OPTION.get(option.longestName()) : null;
         String value = variable == null ? null : variables.get(variable);
-        return value == null || value.isBlank() ? null : value.strip();
+        if (value == null || value.isBlank()) {
+            return null;
+        }
+        UnrenderedSetting.problem(value).ifPresent(problem -> {
+            throw new CommandLine.ParameterException(
+                    argument.command().commandLine(), "the variable " + variable + ": " + problem);
+        });
+        return value.strip();
     }
 
     /** The names of the variables that a server may read in place of its settings file. */

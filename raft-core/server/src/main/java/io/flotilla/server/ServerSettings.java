@@ -98,8 +98,8 @@ public final class ServerSettings {
      * the prefix {@code ORDERS_}, {@code initial.members} is {@code ORDERS_INITIAL_MEMBERS}.
      *
      * @param environmentPrefix empty to ignore the environment
-     * @throws FlotillaException.InvalidRequest if the file cannot be read, or a setting is unknown, repeated or
-     *     invalid; the message names it and the remedy
+     * @throws FlotillaException.InvalidRequest if the file cannot be read, or a setting is unknown, repeated,
+     *     {@linkplain UnrenderedSetting unrendered} or invalid; the message names it and the remedy
      */
     public static ServerSettings load(Path file, String environmentPrefix) {
         return SettingsFile.read(file, environmentPrefix, System.getenv()).build();

@@ -32,10 +32,17 @@ record SettingValue(String text, String origin, Path base) {
         return new FlotillaException.InvalidRequest(describe(problem));
     }
 
+    void requireRendered(boolean isDirectory) {
+        (isDirectory ? UnrenderedSetting.problemOfDirectory(text, base) : UnrenderedSetting.problem(text))
+                .ifPresent(problem -> {
+                    throw invalid(problem);
+                });
+    }
+
     /** Why the text is probably not what was meant; null if it looks right. */
     @Nullable
     String doubt() {
-        if (Pattern.compile("\\$[A-Za-z_({]").matcher(text).find()) {
+        if (Pattern.compile("\\$[A-Za-z_(]").matcher(text).find()) {
             return "variables are not expanded; write the value itself";
         }
         if (Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Z}&&[^ \\t\\r\\n]]")
@@ -65,8 +72,8 @@ record SettingValue(String text, String origin, Path base) {
      * {@code ..} leaves the directory that has the file, even through a link, unless release 0.7 has used the other.
      */
     Path path() {
-        if (text.startsWith("~") || text.contains("${")) {
-            throw invalid("~ and variables are not expanded; write the path itself");
+        if (text.startsWith("~")) {
+            throw invalid("~ is not expanded; write the path itself");
         }
         try {
             Path literal = base.resolve(text);

@@ -74,7 +74,7 @@ final class SettingsFile {
         if (!prefix.isEmpty()) {
             new TreeMap<>(environment).forEach((variable, text) -> settings.readVariable(prefix, variable, text));
         }
-        settings.dropEmptyValues();
+        settings.requireRendered();
         return settings.toBuilder();
     }
 
@@ -87,7 +87,7 @@ final class SettingsFile {
                         new SettingValue(Objects.requireNonNullElse(text, "").strip(), key, Path.of("")));
             }
         });
-        settings.dropEmptyValues();
+        settings.requireRendered();
         ServerSettings.Builder builder = settings.toBuilder();
         settings.refuseDoubts(); // no release has accepted them in a map
         try {
@@ -174,18 +174,15 @@ final class SettingsFile {
             }
             doubts.add(value.describe(problem));
             values.remove(name);
-        } else {
+        } else if (!value.text().isEmpty()) {
             values.put(name, value);
+        } else if (before == null) {
+            doubts.add(value.describe("it is empty, which means the default; give it a value, or unset it"));
         }
     }
 
-    /** A template leaves an empty value if its own variable is missing, and the default may be the unsafe choice. */
-    private void dropEmptyValues() {
-        values.values().stream()
-                .filter(value -> value.text().isEmpty())
-                .forEach(value -> doubts.add(
-                        value.describe("it is empty, which means the default; give it a value, or remove it")));
-        values.values().removeIf(value -> value.text().isEmpty());
+    private void requireRendered() {
+        values.forEach((name, value) -> value.requireRendered(name.endsWith("directory")));
     }
 
     private ServerSettings.Builder toBuilder() {
@@ -196,7 +193,7 @@ final class SettingsFile {
                     source + ": directory is not set; name one for the server's data");
         }
         values.values().stream()
-                .filter(value -> value.text().matches("[\"'\u201c\u2018].*"))
+                .filter(value -> value.text().matches("[\"'].*"))
                 .findFirst()
                 .ifPresent(value -> {
                     throw value.invalid("the value is in quotes; remove them");

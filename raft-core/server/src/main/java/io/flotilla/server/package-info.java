@@ -8,8 +8,8 @@
  * <ul>
  *   <li>the running server: {@code ClusterServer}, {@code ServerParts}, {@code ServerResolver},
  *       {@code ServerExtension}, {@code Extensions}, {@code Layers} and {@code ReservedGroups};
- *   <li>settings: {@code ServerSettings}, {@code SettingsFile}, {@code SettingValue}, {@code ServerDirectory},
- *       {@code DirectoryOwnership} and {@code ServerRecord};
+ *   <li>settings: {@code ServerSettings}, {@code SettingsFile}, {@code SettingValue}, {@code UnrenderedSetting},
+ *       {@code ServerDirectory}, {@code DirectoryOwnership} and {@code ServerRecord};
  *   <li>identity: {@code ServerIdentity}, {@code PeerSearch}, {@code Hello}, {@code GroupConflicts} and
  *       {@code ClusterUpgrade};
  *   <li>membership: {@code Bootstrap}, {@code FirstGroups}, {@code Removals}, {@code ServerAgent} and

@@ -28,7 +28,6 @@ class SettingMistakesTest {
                 "state.directory = $HOME/state | X | '' | not expanded",
                 "state.directory = state; | X | '' | semicolon",
                 "state.directory = s3://bucket | X | '' | URL",
-                "bootstrap = | X | '' | line 2, bootstrap: it is empty",
                 "zone = z1 | APP_BOOTSTRAP | '' | APP_BOOTSTRAP: it is empty",
                 "zone = z1 | APP_ZONE | '' | erases the value",
                 "zone = z1 | APP_STATE_DIR | x | did you mean APP_STATE_DIRECTORY",
@@ -46,6 +45,41 @@ class SettingMistakesTest {
                 .singleElement()
                 .asString()
                 .contains(message);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            bootstrap =                   | X             | ''     | line 2, bootstrap: it is empty
+            bootstrap =                   | APP_BOOTSTRAP | ''     | line 2, bootstrap: it is empty
+            clients.admins = ${ADMINS}    | X             | ''     | variables are not expanded
+            state.directory = {{ state }} | X             | ''     | templates are not expanded
+            state.directory = a/\u201cb\u201d | X             | ''     | typographic quotes
+            zone = z1                     | APP_ZONE      | {{ z }} | APP_ZONE: templates are not expanded
+            """)
+    void unrenderedValueIsRefusedForAnExistingServerToo(String line, String variable, String value, String message)
+            throws IOException {
+        ServerSettings plain = load("", Map.of());
+        ServerRecord.of(plain, ServerRecord.Origin.NEW, null).write(plain);
+
+        assertThatThrownBy(() -> load(line, Map.of(variable, value)))
+                .isInstanceOf(FlotillaException.InvalidRequest.class)
+                .hasMessageContaining(message)
+                .hasMessageNotContaining("holds data");
+    }
+
+    @Test
+    void literalDirectoryWithDataMustBeMovedFirst() throws IOException {
+        Path literal = Files.createDirectory(root.resolve("{{ state }}"));
+        Files.createFile(literal.resolve("rows"));
+
+        assertThatThrownBy(() -> load("state.directory = {{ state }}", Map.of()))
+                .hasMessageContaining(literal + " holds data: move it to the right path first");
+    }
+
+    @Test
+    void apostropheAndOverriddenPlaceholderAreAccepted() throws IOException {
+        assertThat(UnrenderedSetting.problem("/Volumes/Ada\u2019s disk")).isEmpty();
+        assertThat(load("zone = ${ZONE}", Map.of("APP_ZONE", "z1")).doubts()).isEmpty();
     }
 
     @ParameterizedTest

@@ -1,5 +1,7 @@
 package io.flotilla.spring;
 
+import io.flotilla.server.UnrenderedSetting;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -110,7 +112,16 @@ record PropertyReader(Environment environment) {
         } else if (property.text().isEmpty() && NEVER_EMPTY.contains(name)) {
             throw property.invalid("it is empty; give it a value");
         }
-        return property.text().isEmpty() ? Optional.empty() : Optional.of(property);
+        if (property.text().isEmpty()) {
+            return Optional.empty();
+        }
+        Optional<String> unrendered = name.endsWith("directory")
+                ? UnrenderedSetting.problemOfDirectory(property.text(), Path.of(""))
+                : UnrenderedSetting.problem(property.text());
+        if (unrendered.isPresent()) {
+            throw property.invalid(unrendered.get());
+        }
+        return Optional.of(property);
     }
 
     private static void refuseUnknown(Property property, List<String> names, boolean isShared) {

@@ -176,6 +176,7 @@ class PropertiesTest {
             replace-after       | 5us            | whole milliseconds
             replace-after       | -5s            | zero or more
             zone                | ${NO}          | has no value; set NO
+            state-directory     | a/{{ state }}  | templates are not expanded
             bootstrap           | ${NO:}         | it is empty
             bootstrap           | later          | auto or manual
             groups              | 0              | within 1..
