@@ -121,8 +121,8 @@ struct Leaders {
  * TApplicationException, and has no effect.
  */
 service KeyValue {
-  /** Reads a key: linearizable, or whatever the replica of the node that is asked has applied. */
-  Value get(1: binary key, 2: bool linearizable) throws (1: KeyValueException failure),
+  /** Reads a key. With linearizable = false, the value may be stale, and the read needs no quorum. */
+  Value get(1: binary key, 2: bool linearizable = true) throws (1: KeyValueException failure),
 
   /** Stores a value. Answers with its revision, once it is durable on a majority and applied. */
   i64 put(1: binary key, 2: binary value) throws (1: KeyValueException failure),
@@ -140,7 +140,7 @@ service KeyValue {
   list<OpReply> batch(1: list<Op> ops) throws (1: KeyValueException failure),
 
   /** Lists keys in unsigned byte order. The limit is 1 to 1,000, or 0 for 100. Fails if any group is unavailable. */
-  Page scan(1: binary prefix, 2: binary after, 3: i32 limit, 4: bool linearizable) throws (1: KeyValueException failure),
+  Page scan(1: binary prefix, 2: binary after, 3: i32 limit, 4: bool linearizable = true) throws (1: KeyValueException failure),
 
   /** As putIf, for a key that expires after 1 ms to 365 days. With ifRevision -1, the put is unconditional. */
   i64 putWithTtl(1: binary key, 2: binary value, 3: i64 ttlMs, 4: i64 ifRevision = -1) throws (1: KeyValueException failure),

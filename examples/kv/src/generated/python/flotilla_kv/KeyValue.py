@@ -26,7 +26,7 @@ class Iface(object):
     """
     def get(self, key, linearizable):
         """
-        Reads a key: linearizable, or whatever the replica of the node that is asked has applied.
+        Reads a key. With linearizable = false, the value may be stale, and the read needs no quorum.
 
         Parameters:
          - key
@@ -180,7 +180,7 @@ class Client(Iface):
 
     def get(self, key, linearizable):
         """
-        Reads a key: linearizable, or whatever the replica of the node that is asked has applied.
+        Reads a key. With linearizable = false, the value may be stale, and the read needs no quorum.
 
         Parameters:
          - key
@@ -1053,7 +1053,7 @@ class get_args(object):
     """
 
 
-    def __init__(self, key=None, linearizable=None,):
+    def __init__(self, key=None, linearizable=True,):
         self.key = key
         self.linearizable = linearizable
 
@@ -1114,7 +1114,7 @@ all_structs.append(get_args)
 get_args.thrift_spec = (
     None,  # 0
     (1, TType.STRING, 'key', 'BINARY', None, ),  # 1
-    (2, TType.BOOL, 'linearizable', None, None, ),  # 2
+    (2, TType.BOOL, 'linearizable', None, True, ),  # 2
 )
 
 
@@ -1933,7 +1933,7 @@ class scan_args(object):
     """
 
 
-    def __init__(self, prefix=None, after=None, limit=None, linearizable=None,):
+    def __init__(self, prefix=None, after=None, limit=None, linearizable=True,):
         self.prefix = prefix
         self.after = after
         self.limit = limit
@@ -2016,7 +2016,7 @@ scan_args.thrift_spec = (
     (1, TType.STRING, 'prefix', 'BINARY', None, ),  # 1
     (2, TType.STRING, 'after', 'BINARY', None, ),  # 2
     (3, TType.I32, 'limit', None, None, ),  # 3
-    (4, TType.BOOL, 'linearizable', None, None, ),  # 4
+    (4, TType.BOOL, 'linearizable', None, True, ),  # 4
 )
 
 

@@ -103,6 +103,7 @@ public final class FakeKvService implements KvService {
 
     @Override
     public CompletableFuture<ScanResult> scan(KvQuery.Scan scan, boolean linearizable, ResponseMemory.Permit permit) {
+        lastReadWasLinearizable = linearizable;
         throw unsupported();
     }
 

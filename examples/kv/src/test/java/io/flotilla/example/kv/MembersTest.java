@@ -77,7 +77,7 @@ class MembersTest {
                 .atMost(PATIENCE)
                 .until(() -> send("n1", "GET", "/readyz").contains("3 of 3 groups have removed this host"));
         assertThat(send("n1", "GET", "/readyz")).startsWith("503");
-        assertThat(send("n1", "GET", "/raft/key?key=a")).startsWith("503");
+        assertThat(send("n1", "GET", "/raft/key?key=a&sync=false")).startsWith("503");
         assertThat(send("n2", "POST", "/raft/key?key=a&val=2")).startsWith("200");
         stop("n1");
         start("n1");
@@ -309,7 +309,7 @@ class MembersTest {
 
     private void assertDisabled(String id) throws Exception {
         awaitText(id, "GET", "/readyz", "503 ", "move its data directory aside and start with --join=");
-        assertThat(send(id, "GET", "/raft/key?key=a")).startsWith("503");
+        assertThat(send(id, "GET", "/raft/key?key=a&sync=false")).startsWith("503");
         assertThat(send(id, "GET", "/raft/key?key=a&sync=true")).startsWith("503");
         assertThat(send(id, "POST", "/raft/key?key=a&val=2")).startsWith("503");
         assertThat(send(id, "GET", "/raft/members")).startsWith("503");

@@ -52,7 +52,7 @@ class ScaleOutTest extends NodesTestBase {
         assertThat(nodes.succeeds(1, "remove", "n2")).contains("n2 was removed");
         awaitReplicas(1, 4, 4, 4);
         TestNodes.await(() -> assertThat(nodes.send(2, "GET", "/readyz")).contains("has removed this host"));
-        assertThat(nodes.send(2, "GET", "/raft/key?key=k1")).startsWith("503");
+        assertThat(nodes.send(2, "GET", "/raft/key?key=k1&sync=false")).startsWith("503");
         assertThat(nodes.send(1, "DELETE", "/raft/del?host=n3"))
                 .startsWith("409")
                 .contains("only 2 hosts would remain");

@@ -222,7 +222,7 @@ final class TestNodes implements AutoCloseable {
 
     void assertFilled(int node, int count) {
         Map<String, String> found = new HashMap<>();
-        result(node, "/raft/keys?sync=true&prefix=k&limit=1000")
+        result(node, "/raft/keys?prefix=k&limit=1000")
                 .getAsJsonObject()
                 .getAsJsonArray("items")
                 .forEach(item -> found.put(

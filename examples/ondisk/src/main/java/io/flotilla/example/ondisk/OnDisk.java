@@ -136,7 +136,7 @@ public final class OnDisk implements AutoCloseable {
 
     private static Object get(OnDiskRaft raft, HttpRequest request) {
         String key = request.text("key");
-        byte[] found = raft.read(key, request.unsigned("hashKey"), request.isTrue("sync"));
+        byte[] found = raft.read(key, request.unsigned("hashKey"), !request.isFalse("sync"));
         if (found == null) {
             throw new HttpFailure(404, "not found: " + key);
         }

@@ -34,9 +34,9 @@ public final class Tour {
             }
             Tour tour = new Tour(all);
             tour.send("POST", "/mraft/key", ADA);
-            tour.send("GET", KEY + "&sync=true", "");
+            tour.send("GET", KEY, "");
             tour.send("DELETE", "/mraft/key", "{\"AttrID\":1815,\"AttrName\":\"Ada\"}");
-            tour.send("GET", KEY + "&sync=true", "");
+            tour.send("GET", KEY, "");
             tour.send("GET", "/mraft/info", "");
             tour.send("GET", "/mraft/metrics", "");
             tour.send(

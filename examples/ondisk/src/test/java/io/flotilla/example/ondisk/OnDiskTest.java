@@ -36,7 +36,7 @@ class OnDiskTest {
     private static final List<Long> GROUPS = List.of(14_000L, 14_100L, 14_200L);
     private static final String ADA =
             "{\"AttrID\":1815,\"AttrName\":\"Ada\",\"Ages\":[36],\"Locations\":{},\"Timestamp\":0}";
-    private static final String KEY = "/mraft/key?key=1815_Ada&hashKey=1815&sync=true";
+    private static final String KEY = "/mraft/key?key=1815_Ada&hashKey=1815";
 
     private final HttpClient client = HttpClient.newHttpClient();
 
@@ -46,7 +46,7 @@ class OnDiskTest {
             for (int id = 0; id < 6; id++) {
                 String attribute = "{\"AttrID\":" + id + ",\"AttrName\":\"n\",\"Ages\":[" + id
                         + "],\"Locations\":{\"a\":\"b\"},\"Timestamp\":9}";
-                String key = "/mraft/key?sync=true&key=" + id + "_n&hashKey=" + id;
+                String key = "/mraft/key?key=" + id + "_n&hashKey=" + id;
 
                 assertThat(send(nodes.get(id % 3), "POST", "/mraft/key", attribute))
                         .isEqualTo("200 " + ok("\"OK\""));

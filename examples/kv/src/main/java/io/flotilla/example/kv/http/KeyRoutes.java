@@ -47,7 +47,7 @@ final class KeyRoutes {
         Parameters parameters = request.parameters().allowOnly("key", "sync", "raw", "afterRevision", "wait");
         byte[] key = keyOf(parameters);
         boolean raw = parameters.isTrue("raw");
-        boolean linearizable = parameters.isTrue("sync");
+        boolean linearizable = parameters.flag("sync", true);
         boolean waits = parameters.get("afterRevision") != null || parameters.get("wait") != null;
         Function<KvValue, Response> encode = value -> {
             Response response = valueResponse(value, raw).withRevision(value.revision());
@@ -152,7 +152,7 @@ final class KeyRoutes {
         Parameters parameters = request.parameters().allowOnly("prefix", "after", "limit", "sync");
         long limit = parameters.orEmpty("limit").length == 0 ? RequestLimits.DEFAULT_PAGE : parameters.number("limit");
         KvQuery.Scan scan = RequestLimits.checkedScan(parameters.orEmpty("prefix"), parameters.orEmpty("after"), limit);
-        boolean linearizable = parameters.isTrue("sync");
+        boolean linearizable = parameters.flag("sync", true);
         return service.responseMemory().respond(permit -> service.scan(scan, linearizable, permit), ResultJson::ofScan);
     }
 

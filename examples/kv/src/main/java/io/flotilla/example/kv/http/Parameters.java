@@ -64,11 +64,16 @@ final class Parameters {
 
     /** Parses {@code true} or {@code false}. A missing or empty value is false. */
     boolean isTrue(String name) throws BadRequestException {
-        byte[] value = values.get(name);
-        String text = value == null ? "false" : new String(value, UTF_8);
+        return flag(name, false);
+    }
+
+    /** Parses {@code true} or {@code false}. A missing or empty value gives {@code otherwise}. */
+    boolean flag(String name, boolean otherwise) throws BadRequestException {
+        String text = new String(orEmpty(name), UTF_8);
         return switch (text) {
             case "true" -> true;
-            case "false", "" -> false;
+            case "false" -> false;
+            case "" -> otherwise;
             default ->
                 throw new BadRequestException(
                         "parameter \"" + name + "\" must be true or false, not " + Excerpts.quoted(text));

@@ -108,12 +108,16 @@ class HttpServerTest {
     }
 
     @Test
-    void syncAsksForALinearizableRead() throws Exception {
-        once("GET", "/raft/key?key=a&sync=true");
-        assertThat(service.lastReadWasLinearizable).isTrue();
+    void readsAndScansAreLinearizableUnlessSyncIsFalse() throws Exception {
+        for (String target : List.of("/raft/key?key=a", "/raft/keys?prefix=a")) {
+            for (String sync : List.of("", "&sync=", "&sync=true")) {
+                once("GET", target + "&sync=false");
+                assertThat(service.lastReadWasLinearizable).isFalse();
 
-        once("GET", "/raft/key?key=a");
-        assertThat(service.lastReadWasLinearizable).isFalse();
+                once("GET", target + sync);
+                assertThat(service.lastReadWasLinearizable).as(target + sync).isTrue();
+            }
+        }
     }
 
     @Test

@@ -64,6 +64,13 @@ class ThriftServerTest {
     }
 
     @Test
+    void readWithoutItsFlagIsLinearizable() {
+        // The server decodes a call into these, so an omitted field keeps the value that they begin with.
+        assertThat(new KeyValue.get_args().isLinearizable()).isTrue();
+        assertThat(new KeyValue.scan_args().isLinearizable()).isTrue();
+    }
+
+    @Test
     void absentKeyHasNoValueAndRevisionZeroAndAnEmptyValueIsOne() throws Exception {
         client.store.put(wrap(KEY), wrap(new byte[0]));
         assertThat(client.store.get(wrap(KEY), true).getValue()).isEmpty();

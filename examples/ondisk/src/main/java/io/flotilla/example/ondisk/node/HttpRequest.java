@@ -44,8 +44,8 @@ public record HttpRequest(Map<String, String> parameters, byte[] body) {
         throw new HttpFailure(400, name + " must be a number within 0..18446744073709551615, not \"" + text + "\"");
     }
 
-    public boolean isTrue(String name) {
-        return "true".equals(parameters.get(name));
+    public boolean isFalse(String name) {
+        return "false".equals(parameters.get(name));
     }
 
     private static String decode(String text) {

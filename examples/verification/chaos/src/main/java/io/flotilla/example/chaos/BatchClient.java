@@ -76,7 +76,7 @@ final class BatchClient implements AutoCloseable {
             return client.put(step.key, step.value.getBytes(UTF_8)).thenApply(revision -> new OpReply());
         }
         return step.function == Function.READ
-                ? client.get(step.key, true).thenApply(found -> new OpReply().setValue(found.getValue()))
+                ? client.get(step.key).thenApply(found -> new OpReply().setValue(found.getValue()))
                 : client.remove(step.key).thenApply(none -> new OpReply());
     }
 

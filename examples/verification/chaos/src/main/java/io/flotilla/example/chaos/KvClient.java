@@ -67,7 +67,7 @@ final class KvClient implements Client {
         JsonObject read;
         // The read may be stale, so it is not part of the history.
         try {
-            read = nodes.get(node).result("/raft/key?key=" + key).getAsJsonObject();
+            read = nodes.get(node).result("/raft/key?sync=false&key=" + key).getAsJsonObject();
         } catch (IOException e) {
             return false;
         }

@@ -16,7 +16,7 @@ public class KeyValue {
   public interface Iface {
 
     /**
-     * Reads a key: linearizable, or whatever the replica of the node that is asked has applied.
+     * Reads a key. With linearizable = false, the value may be stale, and the read needs no quorum.
      * 
      * @param key
      * @param linearizable
@@ -1148,6 +1148,8 @@ public class KeyValue {
     }
 
     public get_args() {
+      this.linearizable = true;
+
     }
 
     public get_args(
@@ -1179,8 +1181,8 @@ public class KeyValue {
     @Override
     public void clear() {
       this.key = null;
-      setLinearizableIsSet(false);
-      this.linearizable = false;
+      this.linearizable = true;
+
     }
 
     public byte[] getKey() {
@@ -6769,6 +6771,8 @@ public class KeyValue {
     }
 
     public scan_args() {
+      this.linearizable = true;
+
     }
 
     public scan_args(
@@ -6812,8 +6816,8 @@ public class KeyValue {
       this.after = null;
       setLimitIsSet(false);
       this.limit = 0;
-      setLinearizableIsSet(false);
-      this.linearizable = false;
+      this.linearizable = true;
+
     }
 
     public byte[] getPrefix() {

@@ -67,7 +67,7 @@ public final class NodeClient implements AutoCloseable {
 
     /** Reads a value as bytes, linearizably, from the node's own replica. */
     public Reply get(String key) throws IOException {
-        return request("GET", "/raft/key?raw=true&sync=true&key=" + key, new byte[0]);
+        return request("GET", "/raft/key?raw=true&key=" + key, new byte[0]);
     }
 
     /** Stores a value if the key has this revision. */
