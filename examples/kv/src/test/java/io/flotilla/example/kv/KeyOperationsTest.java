@@ -3,7 +3,10 @@ package io.flotilla.example.kv;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.example.kv.api.KeyGroups;
+import io.flotilla.example.kv.client.BatchException;
 import io.flotilla.example.kv.client.KvClient;
+import io.flotilla.example.kv.client.Ops;
 import io.flotilla.example.kv.rpc.ThriftLimits;
 import io.flotilla.example.kv.rpc.ThriftServer;
 import io.flotilla.example.kv.store.KvCommand;
@@ -129,6 +132,31 @@ class KeyOperationsTest extends NodesTestBase {
         Stream.of("after=%FF", "after=" + "k".repeat(481), "limit=0", "limit=1001", "cursor=a")
                 .forEach(query ->
                         assertThat(nodes.send(1, "GET", "/raft/keys?" + query)).startsWith("400"));
+    }
+
+    @Test
+    void partlyFailedBatchIsAnErrorWithEachResult() {
+        nodes.start(nodes.members(1) + " --groups=2", 1);
+        nodes.succeeds(1, "put", "a", "v".repeat(600_000)); // two gets of it exceed the limit of its group
+        KeyGroups groups = new KeyGroups(2, false);
+        assertThat(groups.groupOf(bytes("d"))).isNotEqualTo(groups.groupOf(bytes("a")));
+        String gets = "{\"ops\":[{\"get\":\"a\"},{\"get\":\"a\"},";
+
+        assertThat(nodes.send(1, "POST", "/raft/batch", gets + "{\"put\":\"d\",\"val\":\"1\"}]}"))
+                .startsWith("424 {\"code\":424,\"msg\":\"2 of 3 operations failed\",\"outcome\":\"unknown\"")
+                .contains("{\"code\":413,", "{\"revision\":");
+        assertThat(nodes.send(1, "POST", "/raft/batch", gets + "{\"get\":\"d\"}]}"))
+                .startsWith("424")
+                .contains("failed\",\"outcome\":\"not_applied\"", "\"value\":\"1\"");
+        try (KvClient client = nodes.client(1)) {
+            assertThat((Throwable) failure(client.batch(List.of(Ops.get("a"), Ops.get("a"), Ops.put("d", bytes("2"))))))
+                    .isInstanceOfSatisfying(BatchException.class, partial -> {
+                        assertThat(partial.getOutcome()).hasToString("UNKNOWN");
+                        assertThat(partial.replies())
+                                .extracting(OpReply::isSetFailure)
+                                .containsExactly(true, true, false);
+                    });
+        }
     }
 
     @Test

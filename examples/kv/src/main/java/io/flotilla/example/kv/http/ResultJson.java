@@ -15,10 +15,12 @@ import io.flotilla.example.kv.store.KvValue;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.stream.IntStream;
 
 /** The JSON of results that can contain values. */
 final class ResultJson {
     private static final String SUCCESS = "{\"code\":0,\"msg\":\"\",\"result\":";
+    private static final int PARTLY_FAILED = 424;
 
     private ResultJson() {}
 
@@ -33,24 +35,32 @@ final class ResultJson {
     }
 
     /**
-     * Responds with 200 if all operations succeeded, with their error if none had any effect, and otherwise with 207.
+     * Responds with 200 if all operations succeeded, with their error if none had any effect, and otherwise with 424,
+     * which stock clients neither accept nor repeat.
      */
     static Response ofBatch(List<KvBatch.Op> ops, List<OpResult> results) {
         List<Failure> failures =
                 results.stream().map(OpResult::failure).filter(Objects::nonNull).toList();
-        if (!failures.isEmpty()
-                && failures.size() == ops.size()
-                && failures.stream().allMatch(failure -> failure.outcome() == Outcome.NOT_APPLIED)) {
+        boolean hasNoEffect =
+                IntStream.range(0, ops.size()).allMatch(i -> ops.get(i).isGet() || isRefused(results.get(i)));
+        if (!failures.isEmpty() && failures.size() == ops.size() && hasNoEffect) {
             return Failures.toResponse(failures.get(0));
         }
         Body.Builder json = new Body.Builder()
                 .add(
                         failures.isEmpty()
                                 ? SUCCESS
-                                : "{\"code\":207,\"msg\":\"" + failures.size() + " of " + ops.size()
-                                        + " operations failed\",\"result\":");
+                                : "{\"code\":" + PARTLY_FAILED + ",\"msg\":\"" + failures.size() + " of " + ops.size()
+                                        + " operations failed\",\"outcome\":\""
+                                        + (hasNoEffect ? "not_applied" : "unknown") + "\",\"result\":");
         addResults(json, ops, results);
-        return Response.json(failures.isEmpty() ? 200 : 207, json.add("}").build());
+        return Response.json(
+                failures.isEmpty() ? 200 : PARTLY_FAILED, json.add("}").build());
+    }
+
+    private static boolean isRefused(OpResult result) {
+        Failure failure = result.failure();
+        return failure != null && failure.outcome() == Outcome.NOT_APPLIED;
     }
 
     static Response ofTxn(KvTxn txn, TxnResult result) {

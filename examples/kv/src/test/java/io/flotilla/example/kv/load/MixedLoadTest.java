@@ -72,7 +72,7 @@ class MixedLoadTest {
                     .allSatisfy((kind, statuses) -> assertThat(statuses.keySet())
                             .as(kind)
                             .contains(200)
-                            .isSubsetOf(200, 207, 410, 429, 503, 504));
+                            .isSubsetOf(200, 410, 424, 429, 503, 504));
         } finally {
             threads.shutdownNow();
         }

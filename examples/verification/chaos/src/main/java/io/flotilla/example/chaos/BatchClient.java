@@ -2,6 +2,7 @@ package io.flotilla.example.chaos;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.flotilla.example.kv.client.BatchException;
 import io.flotilla.example.kv.client.KvClient;
 import io.flotilla.example.kv.thrift.KeyValueException;
 import io.flotilla.example.kv.thrift.Op;
@@ -64,6 +65,9 @@ final class BatchClient implements AutoCloseable {
                     ? List.of(call(steps.get(0)).join())
                     : client.batch(steps.stream().map(BatchClient::op).toList()).join();
         } catch (CompletionException e) {
+            if (e.getCause() instanceof BatchException partial) {
+                return partial.replies();
+            }
             if (e.getCause() instanceof KeyValueException failure) {
                 return Collections.nCopies(steps.size(), new OpReply().setFailure(failure));
             }

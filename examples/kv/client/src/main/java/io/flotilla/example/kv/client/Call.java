@@ -1,10 +1,6 @@
 package io.flotilla.example.kv.client;
 
-import static java.util.Objects.requireNonNull;
-
 import io.flotilla.example.kv.thrift.KeyValueException;
-import io.flotilla.example.kv.thrift.OpReply;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -90,18 +86,6 @@ final class Call<T extends @Nullable Object> {
     }
 
     void complete(TProtocol in) throws TException {
-        T value = reader.read(in);
-        if (value instanceof List<?> replies
-                && !replies.isEmpty()
-                && replies.stream().allMatch(Call::isRetryable)) {
-            // No operation of the batch had an effect, so the whole call can be retried.
-            throw requireNonNull(((OpReply) replies.get(0)).getFailure());
-        }
-        result.complete(value);
-    }
-
-    private static boolean isRetryable(@Nullable Object reply) {
-        KeyValueException failure = reply instanceof OpReply op ? op.getFailure() : null;
-        return failure != null && failure.isRetryable();
+        result.complete(reader.read(in));
     }
 }

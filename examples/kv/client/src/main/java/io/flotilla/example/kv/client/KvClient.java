@@ -187,18 +187,21 @@ public final class KvClient implements AutoCloseable, LockStore {
     }
 
     /**
-     * Runs up to 1,000 operations, atomically within each group but not across groups. Check each reply for a failure.
+     * Runs up to 1,000 operations, atomically within each group but not across groups. If any of them fails, the future
+     * fails with a {@link BatchException}, which has the result of each.
      */
     public CompletableFuture<List<OpReply>> batch(List<Op> ops) {
-
-        return send(
-                "batch",
-                null,
-                sizeOf(ops),
-                ops.stream().anyMatch(op -> op.getKind() != OpKind.GET),
-                new KeyValue.batch_args(List.copyOf(ops)),
-                KeyValue.batch_result::new,
-                KeyValue.batch_result::getSuccess);
+        List<Op> sent = List.copyOf(ops);
+        Call.ReplyReader<List<OpReply>> replies =
+                Call.reader(KeyValue.batch_result::new, KeyValue.batch_result::getSuccess);
+        return submit(
+                sizeOf(sent),
+                new Call<>(
+                        "batch",
+                        null,
+                        sent.stream().anyMatch(op -> op.getKind() != OpKind.GET),
+                        new KeyValue.batch_args(sent),
+                        in -> BatchException.requireSuccess(sent, replies.read(in))));
     }
 
     /**
@@ -382,7 +385,6 @@ public final class KvClient implements AutoCloseable, LockStore {
         return CompletableFuture.failedFuture(new KeyValueException(Outcome.NOT_APPLIED, message));
     }
 
-    /** An oversized frame would close the connection that other calls share, so it is refused here. */
     private <R extends TBase<R, F>, F extends TFieldIdEnum, T extends @Nullable Object> CompletableFuture<T> send(
             String method,
             byte @Nullable [] key,
@@ -391,13 +393,18 @@ public final class KvClient implements AutoCloseable, LockStore {
             TBase<?, ?> arguments,
             Supplier<R> result,
             Function<R, T> value) {
+        return submit(size, new Call<>(method, key, writes, arguments, Call.reader(result, value)));
+    }
+
+    /** An oversized frame would close the connection that other calls share, so it is refused here. */
+    private <T extends @Nullable Object> CompletableFuture<T> submit(long size, Call<T> call) {
         if (size > MAX_VALUE_BYTES + MAX_KEY_BYTES) {
             return CompletableFuture.failedFuture(new KeyValueException(
                     Outcome.NOT_APPLIED,
                     "the call is too large: at most " + MAX_OPS + " operations and " + MAX_VALUE_BYTES
                             + " bytes are allowed"));
         }
-        return dispatcher.submit(new Call<>(method, key, writes, arguments, Call.reader(result, value)));
+        return dispatcher.submit(call);
     }
 
     /** Closes the connections. Calls in flight and watches fail, and locks are no longer renewed. Idempotent. */
