@@ -30,10 +30,16 @@ final class Failures {
     static Response toResponse(Failure failure) {
         return failure.outcome() == Outcome.APPLIED
                 ? Response.DONE
-                : Response.error(status(failure.cause()), failure.message(), failure.outcome());
+                : Response.error(status(failure), failure.message(), failure.outcome());
     }
 
-    static int status(Throwable failure) {
+    /** Stock clients repeat a request after 429 and 503, so only a failure without any effect gets those. */
+    static int status(Failure failure) {
+        int status = status(failure.cause());
+        return (status == 429 || status == 503) && failure.outcome() != Outcome.NOT_APPLIED ? 504 : status;
+    }
+
+    private static int status(Throwable failure) {
         if (failure instanceof HistoryGoneException) {
             return 410;
         }

@@ -98,7 +98,7 @@ final class ResultJson {
             json.add(i == 0 ? "{" : ",{");
             Failure failure = results.get(i).failure();
             if (failure != null) {
-                json.add("\"code\":").add(Failures.status(failure.cause()));
+                json.add("\"code\":").add(Failures.status(failure));
                 json.add(",\"msg\":").add(Json.write(failure.message()));
                 json.add(",\"outcome\":")
                         .add(Json.write(failure.outcome().name().toLowerCase(Locale.ROOT)));

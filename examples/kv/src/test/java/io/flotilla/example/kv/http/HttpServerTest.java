@@ -174,7 +174,8 @@ class HttpServerTest {
 
         assertError(reply, status, outcome);
         assertThat(reply.headers().containsKey("retry-after")).isEqualTo(status == 503 || status == 429);
-        assertError(once("GET", "/raft/key?key=a"), status, "not_applied");
+        boolean isUnavailable = status == 504 && !(failure instanceof FlotillaException.DeadlineExceeded);
+        assertError(once("GET", "/raft/key?key=a"), isUnavailable ? 503 : status, "not_applied");
     }
 
     static Stream<Arguments> failures() {
@@ -186,11 +187,11 @@ class HttpServerTest {
                 Arguments.of(new FlotillaException.NotLeader(new LeaderInfo(1, 0, "", 3)), 503, "not_applied"),
                 Arguments.of(new FlotillaException.UnknownGroup(1), 503, "not_applied"),
                 Arguments.of(new FlotillaException.Stopped(Outcome.NOT_APPLIED, "stop"), 503, "not_applied"),
-                Arguments.of(new FlotillaException.LeadershipLost(Outcome.UNKNOWN, "lost"), 503, "unknown"),
+                Arguments.of(new FlotillaException.LeadershipLost(Outcome.UNKNOWN, "lost"), 504, "unknown"),
                 Arguments.of(new FlotillaException.DeadlineExceeded(Outcome.UNKNOWN, "late"), 504, "unknown"),
                 Arguments.of(
                         new FlotillaException.Unavailable(Outcome.UNKNOWN, "broken", new IllegalStateException()),
-                        503,
+                        504,
                         "unknown"),
                 Arguments.of(new IllegalStateException("what nobody foresaw"), 500, "unknown"));
     }

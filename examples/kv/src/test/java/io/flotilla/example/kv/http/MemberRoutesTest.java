@@ -55,7 +55,7 @@ class MemberRoutesTest {
         service.failure = new FlotillaException.Unavailable(Outcome.UNKNOWN, "not begun", null);
 
         assertThat(answer("POST", "/raft/join?addr=127.0.0.1:7004"))
-                .startsWith("503")
+                .startsWith("504")
                 .contains("not begun", "\"outcome\":\"unknown\"");
     }
 

@@ -80,7 +80,7 @@ class RequestFuzzTest {
         try {
             AllocationMeter.bounded(input.length, FACTOR, parse);
         } catch (FlotillaException e) {
-            assertThat(Failures.status(e)).isBetween(400, 499);
+            assertThat(Failures.ofRead(e).status()).isBetween(400, 499);
         }
     }
 }

@@ -158,7 +158,8 @@ public final class HttpFront implements AutoCloseable {
         if (failure instanceof FlotillaException.Busy) {
             return 429;
         }
-        if (failure instanceof FlotillaException.DeadlineExceeded) {
+        // Stock clients repeat a request after 503.
+        if (failure instanceof FlotillaException.DeadlineExceeded || outcome(failure) != Outcome.NOT_APPLIED) {
             return 504;
         }
         if (failure instanceof FlotillaException) {

@@ -39,6 +39,10 @@ class HttpFrontTest {
                                 request -> {
                                     throw new FlotillaException.DeadlineExceeded(Outcome.UNKNOWN, "too late");
                                 },
+                        "GET /lost",
+                                request -> {
+                                    throw new FlotillaException.LeadershipLost(Outcome.UNKNOWN, "lost");
+                                },
                         "GET /refused",
                                 request -> {
                                     throw new FlotillaException.LookupFailed(
@@ -65,6 +69,7 @@ class HttpFrontTest {
             /number?a=x                    | 400 | a must be a number
             /refused                       | 400 | no such query
             /late                          | 504 | "outcome":"unknown"
+            /lost                          | 504 | "outcome":"unknown"
             /length                        | 405 | GET /length is not served; valid routes: GET /late
             /other                         | 404 | GET /other is not served; valid routes: GET /late""")
     void everyRequestGetsTheExpectedStatusAndMessage(String target, int status, String words) throws Exception {
