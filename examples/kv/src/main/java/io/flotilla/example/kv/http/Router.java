@@ -99,6 +99,10 @@ final class Router {
                 throw new BadRequestException(403, "cross-origin writes from browsers are refused");
             }
             authorize(request, route.role());
+            if (!route.isRead() && request.sender().isConditional()) {
+                throw new BadRequestException("If-Match and If-None-Match are not supported; give a key's condition as"
+                        + " the parameter ifRevision, where 0 means absent, or use /raft/txn for several keys");
+            }
             return route.handler().handle(request).exceptionally(route.isRead() ? Failures::ofRead : Failures::ofWrite);
         } catch (BadRequestException | RuntimeException e) {
             Response refusal = Failures.ofRead(e); // the request had no effect

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * The client of a request.
  *
  * @param crossOrigin whether a browser sent the request on behalf of another site's page
+ * @param isConditional whether the request has If-Match or If-None-Match
  * @param host the Host header; null if there is none
  * @param lastEventId the Last-Event-ID header; empty if there is none
  * @param isEventSource whether the Accept header names server-sent events, as that of every EventSource does
@@ -24,6 +25,7 @@ record Sender(
         Caller caller,
         @Nullable SocketAddress address,
         boolean crossOrigin,
+        boolean isConditional,
         @Nullable String host,
         String lastEventId,
         boolean isEventSource,
@@ -33,6 +35,7 @@ record Sender(
                 access.identify(headers.get(HttpHeaderNames.AUTHORIZATION), channel),
                 channel.remoteAddress(),
                 isCrossOrigin(headers),
+                headers.contains(HttpHeaderNames.IF_MATCH) || headers.contains(HttpHeaderNames.IF_NONE_MATCH),
                 headers.get(HttpHeaderNames.HOST),
                 headers.get("last-event-id", ""),
                 acceptsEvents(headers),

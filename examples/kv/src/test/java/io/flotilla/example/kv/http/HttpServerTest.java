@@ -120,6 +120,23 @@ class HttpServerTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"POST /raft/key?key=a&val=1", "DELETE /raft/key?key=a", "POST /raft/batch", "POST /raft/txn"})
+    void writeWithAConditionalHeaderIsRefused(String request) throws Exception {
+        for (String header : List.of("If-Match: \"7\"", "if-none-match: *")) {
+            try (RawClient client = new RawClient(server.port())) {
+                client.send(request + " HTTP/1.1\r\nhost: x\r\n" + header + "\r\n\r\n");
+                Reply refusal = client.reply();
+                assertError(refusal, 400, "not_applied");
+                assertThat(refusal.text()).contains("ifRevision");
+
+                client.send("GET /raft/key?key=a HTTP/1.1\r\nhost: x\r\n" + header + "\r\n\r\n");
+                assertThat(client.reply().text()).contains("\"revision\":0");
+            }
+        }
+    }
+
     @Test
     void infoHasAnObjectPerGroupWithTheModelsFields() throws Exception {
         List<?> groups = (List<?>)
