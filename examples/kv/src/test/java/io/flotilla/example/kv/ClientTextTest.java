@@ -32,6 +32,15 @@ class ClientTextTest extends NodesTestBase {
     }
 
     @Test
+    void getWritesTheExactValueUnlessItsOutputIsATerminal() {
+        nodes.start(nodes.members(1) + " --groups=1", 1);
+        String value = "a\tb\r\n" + CSI + "\n\n";
+        nodes.succeeds(1, "put", "a", value);
+
+        assertThat(nodes.succeeds(1, "get", "a")).isEqualTo(value);
+    }
+
+    @Test
     void errorsStaySmallForHugeRequests() {
         nodes.start(nodes.members(1) + " --groups=1 --replicas=1", 1);
         String huge = "n".repeat(1_000_000);

@@ -73,7 +73,7 @@ class HostNamesTest {
             TestNodes.await(() -> nodes.succeeds(1, "put", "a", "1", ca));
             for (int node : List.of(1, 2)) {
                 TestNodes.await(
-                        () -> assertThat(nodes.succeeds(node, "get", "a", ca)).isEqualTo("1\n"));
+                        () -> assertThat(nodes.succeeds(node, "get", "a", ca)).isEqualTo("1"));
                 assertThat(read(node, TestNodes.TIMEOUT)).asString().isEqualTo("1");
             }
 

@@ -72,7 +72,7 @@ class SecurityTest extends NodesTestBase {
         TestNodes.await(
                 () -> assertThat(nodes.succeeds(1, as("read", "status"))).containsPattern("n2 .* up +2 "));
         nodes.succeeds(2, as("write", "put", "a", "1"));
-        assertThat(nodes.succeeds(2, as("read", "get", "a"))).isEqualTo("1\n");
+        assertThat(nodes.succeeds(2, as("read", "get", "a"))).isEqualTo("1");
         assertThat(nodes.fails(5, 1, as("read", "put", "a", "2"))).contains("has the role read");
         nodes.fails(5, 1, as("write", "backup", directory.resolve("copy").toString()));
         nodes.fails(5, 1, as("write", "remove", "n2"));

@@ -170,7 +170,7 @@ class WatchTest extends NodesTestBase {
                     .succeedsWithin(TestNodes.TIMEOUT)
                     .extracting(Value::getRevision)
                     .isEqualTo(revision);
-            assertThat(overHttp).succeedsWithin(TestNodes.TIMEOUT).isEqualTo("1\n");
+            assertThat(overHttp).succeedsWithin(TestNodes.TIMEOUT).isEqualTo("1");
             long startNs = System.nanoTime();
             assertThat(nodes.send(1, "GET", "/raft/key?key=a&raw=true&wait=200ms&afterRevision=" + revision))
                     .isEqualTo("200 1");

@@ -88,9 +88,10 @@ public final class Cli {
             "--data.dir",
             "FLOTILLA_DATA_DIR");
 
-    // The file type in a POSIX mode, and the type of a pipe.
+    // The file type in a POSIX mode, and the types of a pipe and a character device.
     private static final int S_IFMT = 0xF000;
     private static final int S_IFIFO = 0x1000;
+    private static final int S_IFCHR = 0x2000;
 
     final PrintStream out;
     final PrintStream err;
@@ -167,11 +168,20 @@ public final class Cli {
     }
 
     private static boolean isPipe(PrintStream out) {
+        return fileType(out) == S_IFIFO;
+    }
+
+    /** {@link System#console} would not do, because it also depends on standard input. */
+    static boolean isTerminal(PrintStream out) {
+        return fileType(out) == S_IFCHR;
+    }
+
+    /** Returns 0 unless the stream is standard output, and its type is known. */
+    private static int fileType(PrintStream out) {
         try {
-            return out.equals(System.out)
-                    && ((int) Files.getAttribute(Path.of("/dev/stdout"), "unix:mode") & S_IFMT) == S_IFIFO;
+            return out.equals(System.out) ? (int) Files.getAttribute(Path.of("/dev/stdout"), "unix:mode") & S_IFMT : 0;
         } catch (IOException | UnsupportedOperationException e) {
-            return false;
+            return 0;
         }
     }
 

@@ -3,6 +3,7 @@ package io.flotilla.example.kv.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
 import io.flotilla.example.kv.api.Durations;
 import io.flotilla.example.kv.client.LockStore;
 import io.flotilla.example.kv.thrift.KeyValueException;
@@ -11,6 +12,7 @@ import io.flotilla.example.kv.thrift.Value;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -65,9 +67,13 @@ final class HttpLockStore implements LockStore {
     }
 
     private static Value toValue(HttpResponse<byte[]> response) {
-        JsonElement text =
-                Endpoints.envelope(response).getAsJsonObject("result").get("value");
+        JsonObject found = Endpoints.envelope(response).getAsJsonObject("result");
         Value value = new Value().setRevision(KeyCommands.revision(response));
+        if (found.has("valueBase64")) {
+            return value.setValue(
+                    Base64.getDecoder().decode(found.get("valueBase64").getAsString()));
+        }
+        JsonElement text = found.get("value");
         return text.isJsonNull() ? value : value.setValue(text.getAsString().getBytes(UTF_8));
     }
 

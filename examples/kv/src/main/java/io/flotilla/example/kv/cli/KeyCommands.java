@@ -31,7 +31,7 @@ final class KeyCommands {
 
     @Command(
             name = "get",
-            description = "Print the value of a key.",
+            description = "Print the value of a key: its exact bytes, unless the output is a terminal.",
             footerHeading = "%nExample:%n",
             footer = "  flotilla-kv get greeting")
     static final class Get extends ClusterAction {
@@ -44,7 +44,7 @@ final class KeyCommands {
         @Option(names = "--stale", description = "Allow a stale value, which needs no quorum.")
         boolean stale;
 
-        @Option(names = "--raw", description = "Print the exact bytes, without a newline or escapes.")
+        @Option(names = "--raw", description = "Print the exact bytes on a terminal too, without a newline or escapes.")
         boolean raw;
 
         @Option(
@@ -99,7 +99,7 @@ final class KeyCommands {
             }
             json.put("revision", revision(response));
             response.headers().firstValueAsLong("flotilla-ttl-ms").ifPresent(ttlMs -> json.put("ttlMs", ttlMs));
-            if (raw) {
+            if (raw || (format != Format.JSON && !Cli.isTerminal(out()))) {
                 out().writeBytes(response.body());
             } else {
                 print(
@@ -150,6 +150,11 @@ final class KeyCommands {
         @Override
         int run() throws IOException {
             byte[] bytes = value != null ? value.getBytes(UTF_8) : System.in.readNBytes(KvCommand.MAX_VALUE_BYTES + 1);
+            if (bytes.length > KvCommand.MAX_VALUE_BYTES) {
+                throw new CommandFailure(
+                        CommandFailure.USAGE,
+                        "the value is too long; at most " + KvCommand.MAX_VALUE_BYTES + " bytes are allowed");
+            }
             return send(
                     "POST",
                     ttl,

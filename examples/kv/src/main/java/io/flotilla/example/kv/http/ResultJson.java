@@ -25,7 +25,7 @@ final class ResultJson {
     private ResultJson() {}
 
     /**
-     * The response to a get. A value that is not UTF-8 also keeps its lossy text, because clients of this route take a
+     * The response to a get. A value that is not UTF-8 has no field {@code value}, because clients of this route take a
      * null value for a missing key.
      */
     static Response ofGet(KvValue found) {
@@ -113,18 +113,15 @@ final class ResultJson {
     }
 
     /** Adds the fields of a value. One that is not UTF-8 goes into valueBase64. */
-    private static void addValue(Body.Builder json, KvValue found, boolean keepsLossyText) {
+    private static void addValue(Body.Builder json, KvValue found, boolean omitsNullOfBinary) {
         byte[] bytes = found.value();
-        boolean isBinary = bytes != null && !Json.isUtf8(bytes);
-        if (bytes == null || (isBinary && !keepsLossyText)) {
+        if (bytes == null) {
             json.add("\"value\":null");
+        } else if (Json.isUtf8(bytes)) {
+            json.add("\"value\":\"").add(bytes, ValueEncoding.TEXT).add("\"");
         } else {
-            json.add("\"value\":\"")
-                    .add(bytes, isBinary ? ValueEncoding.LOSSY_TEXT : ValueEncoding.TEXT)
-                    .add("\"");
-        }
-        if (bytes != null && isBinary) {
-            json.add(",\"valueBase64\":\"").add(bytes, ValueEncoding.BASE64).add("\"");
+            json.add(omitsNullOfBinary ? "" : "\"value\":null,");
+            json.add("\"valueBase64\":\"").add(bytes, ValueEncoding.BASE64).add("\"");
         }
         json.add(",\"revision\":").add(found.revision());
         if (found.hasTtl()) {

@@ -72,11 +72,11 @@ class HttpServerTest {
     }
 
     @Test
-    void valueThatIsNotUtf8IsAlsoInBase64() throws Exception {
+    void valueThatIsNotUtf8IsOnlyInBase64() throws Exception {
         RawClient.form(server.port(), "/raft/key?key=a", "val=%ff%00%80x");
 
         assertThat(once("GET", "/raft/key?key=a").text())
-                .endsWith("{\"value\":\"\ufffd\\u0000\ufffdx\",\"valueBase64\":\"/wCAeA==\",\"revision\":1}}");
+                .endsWith("{\"valueBase64\":\"/wCAeA==\",\"revision\":1}}");
     }
 
     @Test
