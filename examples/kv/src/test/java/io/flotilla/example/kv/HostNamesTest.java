@@ -65,8 +65,8 @@ class HostNamesTest {
             nodes.name(1, "kv_1");
             nodes.name(2, "kv-2.test.");
             nodes.launch(
-                    nodes.seeds(1, 2) + " --groups=1 --http.tls --tls.ca=" + pki.resolve("ca.pem") + " --tls.cert="
-                            + pki.resolve("n#.pem") + " --tls.key=" + pki.resolve("n#.key"),
+                    nodes.seeds(1, 2) + " --groups=1 --http.tls --http.insecure --tls.ca=" + pki.resolve("ca.pem")
+                            + " --tls.cert=" + pki.resolve("n#.pem") + " --tls.key=" + pki.resolve("n#.key"),
                     1,
                     2);
             String ca = "--tls.ca=" + pki.resolve("ca.pem");

@@ -141,7 +141,7 @@ final class RestoreCommand extends Action {
                 "--groups=" + requireNonNullElse(groups, defaultGroups),
                 "--key.tags=" + requireNonNullElse(keyTags, defaultTags)));
         arguments.addAll(settings);
-        return KvConfigReader.read(arguments);
+        return KvConfigReader.readForNewDirectory(arguments);
     }
 
     private void importGroups(KvConfig config, BackupFile.Summary summary) throws IOException {

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param https whether HTTP uses the node's TLS files
  * @param authFile the file with tokens and roles; null if every client may do everything
+ * @param insecure whether HTTPS or roles are missing, and {@code http.insecure} waives them
  * @param token what this node presents to seeds; null for none. Never recorded or logged
  * @param timeout of a read or write
  * @param allowedHosts the names in {@code http.allowed.hosts}; empty allows every name
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 public record ClientSettings(
         boolean https,
         @Nullable Path authFile,
+        boolean insecure,
         @Nullable String token,
         Duration timeout,
         List<String> allowedHosts,

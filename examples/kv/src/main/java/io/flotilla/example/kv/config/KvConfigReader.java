@@ -51,6 +51,7 @@ public final class KvConfigReader {
               http.port      HTTP port, 0 for any free port (default: Raft listen port + 1)
               http.max.body.bytes   maximum size of a request body (default: 3149824)
               http.tls       true serves HTTPS with the tls.* files (default: false)
+              http.insecure  true allows HTTP beyond loopback without http.tls or auth.file, beside tls.* (default: false)
               http.allowed.hosts   DNS names under which HTTP is served, against DNS rebinding. IP addresses, localhost
                              and the names in host.address and join are always allowed (default: every name)
               auth.file      file with the tokens and certificate names of each role (default: no access control)
@@ -65,7 +66,7 @@ public final class KvConfigReader {
                              the known size of the states)
               threads        size of each thread pool: HTTP, Thrift, apply and read (default: 2)
               tls.ca, tls.cert, tls.key    PEM files for mutual TLS with peers and Thrift clients; all three or none
-              insecure       true allows plaintext on non-loopback addresses (default: false)
+              insecure       true allows non-loopback addresses without tls.*, http.tls and auth.file (default: false)
             """;
 
     private static final Set<String> KNOWN = new LinkedHashSet<>(List.of(
@@ -91,6 +92,7 @@ public final class KvConfigReader {
             "zone",
             "leader.zone",
             "http.tls",
+            "http.insecure",
             "http.allowed.hosts",
             "auth.file",
             "auth.token",
@@ -199,7 +201,12 @@ public final class KvConfigReader {
 
     /** As {@link #read(List)}, with settings from FLOTILLA_ variables too. */
     public static KvConfig read(List<String> arguments, Map<String, String> environment) throws KvConfigException {
-        return new KvConfigReader(arguments, environment).read();
+        return new KvConfigReader(arguments, environment).read(true);
+    }
+
+    /** As {@link #read(List)}, for a command that creates a node's directory and opens no port. */
+    public static KvConfig readForNewDirectory(List<String> arguments) throws KvConfigException {
+        return new KvConfigReader(arguments, Map.of()).read(false);
     }
 
     /** Reads the recorded settings of a stopped node, for a command that opens no port. */
@@ -210,7 +217,7 @@ public final class KvConfigReader {
         return read(List.of("--data.dir=" + dataDir, "--insecure", "--http.tls=false", "--auth.file="));
     }
 
-    private KvConfig read() throws KvConfigException {
+    private KvConfig read(boolean servesHttp) throws KvConfigException {
         if (!settings.isRead()) {
             throw new KvConfigException(problems);
         }
@@ -231,6 +238,9 @@ public final class KvConfigReader {
         KvConfig.Tls tls = tls();
         boolean insecure = settings.flag("insecure");
         checkPlaintext(members, listen, tls != null, insecure);
+        if (servesHttp && tls != null && listen != null && !listen.isLoopback()) {
+            checkHttpSecurity(listen, clients);
+        }
         int groups = settings.number("groups", 1, MAX_GROUPS, join == null ? 3 : KvConfig.ANY_GROUPS);
         boolean keyTags = settings.flag("key.tags");
         int threads = settings.number("threads", 1, MAX_THREADS, 2);
@@ -316,6 +326,7 @@ public final class KvConfigReader {
         return new ClientSettings(
                 https,
                 authFile == null ? null : authFile.toAbsolutePath(),
+                settings.flag("http.insecure") && !(https && authFile != null),
                 token,
                 timeout,
                 allowedHosts(),
@@ -440,11 +451,25 @@ public final class KvConfigReader {
         boolean beyond = (listen != null && !listen.isLoopback())
                 || members.values().stream().anyMatch(m -> !m.isLoopback());
         if (beyond && !tls && !tlsNamed && !insecure) {
-            problems.add("non-loopback addresses require TLS; set tls.ca, tls.cert and tls.key, or allow plaintext"
-                    + " with insecure=true");
+            problems.add("non-loopback addresses require TLS; set tls.ca, tls.cert and tls.key, with http.tls and"
+                    + " auth.file for clients, or allow plaintext with insecure=true");
         } else if (settings.get(NodeRecord.USED_TLS) != null && !tlsNamed && !insecure) {
             problems.add("the last start of this node used TLS; set tls.ca, tls.cert and tls.key, or turn TLS off"
                     + " with --insecure");
+        }
+    }
+
+    private void checkHttpSecurity(HostPort listen, ClientSettings clients) {
+        List<String> missing = new ArrayList<>();
+        if (!clients.https()) {
+            missing.add("http.tls");
+        }
+        if (settings.get("auth.file") == null) {
+            missing.add("auth.file");
+        }
+        if (!missing.isEmpty() && !clients.insecure()) {
+            problems.add("HTTP on " + listen.host() + " is beyond loopback, and needs HTTPS and roles; set "
+                    + String.join(" and ", missing) + ", or waive them with http.insecure=true");
         }
     }
 

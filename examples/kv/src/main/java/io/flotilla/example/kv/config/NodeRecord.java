@@ -147,6 +147,9 @@ public final class NodeRecord {
         if (clients.authFile() != null) {
             settings.setProperty("auth.file", clients.authFile().toString());
         }
+        if (clients.insecure()) {
+            settings.setProperty("http.insecure", "true");
+        }
         if (!clients.allowedHosts().isEmpty()) {
             settings.setProperty("http.allowed.hosts", String.join(",", clients.allowedHosts()));
         }
