@@ -58,7 +58,7 @@ final class CdsTrainingRun {
     private static String send(KvNode node, String request) throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), node.httpPort())) {
             socket.getOutputStream()
-                    .write((request + " HTTP/1.1\r\nhost: n1\r\nconnection: close\r\n\r\n").getBytes(US_ASCII));
+                    .write((request + " HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n").getBytes(US_ASCII));
             return new String(socket.getInputStream().readAllBytes(), US_ASCII);
         }
     }

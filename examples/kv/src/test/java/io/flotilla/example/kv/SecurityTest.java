@@ -182,11 +182,15 @@ class SecurityTest extends NodesTestBase {
     }
 
     @Test
-    void onlyAllowedHostNamesAreServedOnceAListIsSet() throws IOException {
+    void unknownHostNamesAreServedOnlyWithRolesAndWithoutAList() throws IOException {
         nodes.start(nodes.members(1) + " --groups=1", 1);
+        assertThat(get("/raft/keys", "other.example")).startsWith("HTTP/1.1 403");
+        assertThat(get("/raft/keys", "localhost")).startsWith("HTTP/1.1 200");
+        nodes.stop(1);
+        nodes.start("--auth.file=" + Files.writeString(directory.resolve("auth"), ""), 1);
         assertThat(get("/healthz", "other.example")).startsWith("HTTP/1.1 200");
         nodes.stop(1);
-        nodes.start("--http.allowed.hosts=kv.example,second.example", 1);
+        nodes.start("--auth.file= --http.allowed.hosts=kv.example,second.example", 1);
         nodes.stop(1);
         nodes.start(nodes.members(1), 1);
         for (String host : List.of("kv.example", "KV.example.:80", "localhost:1", "192.0.2.1:7002", "[::1]:7002")) {

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param insecure whether HTTPS or roles are missing, and {@code http.insecure} waives them
  * @param token what this node presents to seeds; null for none. Never recorded or logged
  * @param timeout of a read or write
- * @param allowedHosts the names in {@code http.allowed.hosts}; empty allows every name
+ * @param allowedHosts the names in {@code http.allowed.hosts}
  * @param historyBytes the memory for the history of changes; 0 for the default
  */
 public record ClientSettings(

@@ -53,7 +53,8 @@ public final class KvConfigReader {
               http.tls       true serves HTTPS with the tls.* files (default: false)
               http.insecure  true allows HTTP beyond loopback without http.tls or auth.file, beside tls.* (default: false)
               http.allowed.hosts   DNS names under which HTTP is served, against DNS rebinding. IP addresses, localhost
-                             and the names in host.address and join are always allowed (default: every name)
+                             and the names in host.address, host.listen and join are always allowed (default: no others;
+                             with auth.file, every name)
               auth.file      file with the tokens and certificate names of each role (default: no access control)
               auth.token     admin token for requests to the addresses in join; not needed with http.tls
               thrift.port    Thrift port, 0 for any free port (default: disabled)

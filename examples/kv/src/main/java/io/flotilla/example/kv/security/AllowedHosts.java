@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,14 +23,18 @@ public final class AllowedHosts {
         this.names = names;
     }
 
-    /** Returns {@link #ANY} if no name is set. Otherwise also allows localhost, the node's own name and its seeds. */
+    /**
+     * Allows localhost, the node's own names, its seeds and the listed names. A node with roles and without a list
+     * allows every name, because a web page has no credentials.
+     */
     public static AllowedHosts of(KvConfig config) {
         List<String> listed = config.clients().allowedHosts();
-        if (listed.isEmpty()) {
+        if (listed.isEmpty() && config.clients().authFile() != null) {
             return ANY;
         }
-        Set<String> names =
-                new HashSet<>(List.of("localhost", normalize(config.address().host())));
+        Set<String> names = new HashSet<>(List.of("localhost"));
+        Stream.of(config.address(), config.listen(), config.members().getOrDefault(config.hostId(), config.address()))
+                .forEach(own -> names.add(normalize(own.host())));
         listed.forEach(name -> names.add(normalize(name)));
         config.cluster().seeds().forEach(seed -> names.add(normalize(seed.host())));
         return new AllowedHosts(names);

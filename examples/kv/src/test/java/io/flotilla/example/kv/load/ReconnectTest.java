@@ -76,7 +76,7 @@ class ReconnectTest {
     private static Socket openWatch(SSLContext tls, int port) throws IOException {
         SSLSocket socket = (SSLSocket) tls.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), port);
         try {
-            socket.getOutputStream().write("GET /raft/watch HTTP/1.1\r\nhost: x\r\n\r\n".getBytes(US_ASCII));
+            socket.getOutputStream().write("GET /raft/watch HTTP/1.1\r\nhost: localhost\r\n\r\n".getBytes(US_ASCII));
             int status = SmallNode.status(socket);
             if (status != 200) {
                 throw new IOException("status " + status);

@@ -128,7 +128,7 @@ final class SmallNode implements AutoCloseable {
     Socket send(String method, String target, String body) throws IOException {
         Socket socket = new Socket(InetAddress.getLoopbackAddress(), httpPort());
         socket.setSoTimeout((int) TIMEOUT.toMillis());
-        String head = method + " " + target + " HTTP/1.1\r\nhost: x\r\nconnection: close\r\n"
+        String head = method + " " + target + " HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n"
                 + "content-type: application/x-www-form-urlencoded\r\ncontent-length: " + body.length() + "\r\n\r\n";
         socket.getOutputStream().write(head.getBytes(ISO_8859_1));
         socket.getOutputStream().write(body.getBytes(ISO_8859_1));
