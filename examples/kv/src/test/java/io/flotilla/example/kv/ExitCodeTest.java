@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.sun.net.httpserver.HttpServer;
 import io.flotilla.example.kv.cli.Cli;
 import io.flotilla.example.kv.config.KvConfigReader;
+import io.flotilla.example.kv.store.Sha256;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -16,6 +17,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -37,7 +39,8 @@ class ExitCodeTest extends NodesTestBase {
     @Test
     void textArrivesAsTypedOrIsRefused() throws IOException {
         String token = "a$$b${sys:user.name}%n\\'0123";
-        Path rules = Files.writeString(directory.resolve("auth"), "admin token a " + token);
+        String hash = HexFormat.of().formatHex(Sha256.create().digest(token.getBytes(UTF_8)));
+        Path rules = Files.writeString(directory.resolve("auth"), "admin token a sha256:" + hash);
         nodes.start(nodes.members(1) + " --groups=1 --auth.file=" + rules, 1);
         Map<String, String> variables = Map.of("FLOTILLA_ENDPOINTS", nodes.http(1), "FLOTILLA_TOKEN", token);
         for (String text : List.of("-h db.example", "-hX3kq9", "-h", "--help", "-h=true")) {
@@ -77,12 +80,13 @@ class ExitCodeTest extends NodesTestBase {
     }
 
     @Test
-    void tokenThatLosesItsQuotesIsRefusedWithTheRemedy() throws IOException {
-        String token = "'0123456789abcdef'";
+    void tokenLosesOnePairOfQuotesAndIsRefusedWithAnother() throws IOException {
+        String token = "0123456789abcdef";
         Path rules = Files.writeString(directory.resolve("auth"), "admin token a " + token);
         nodes.start(nodes.members(1) + " --groups=1 --auth.file=" + rules, 1);
         String join = "--join=" + nodes.http(1) + " --auth.token=";
-        assertThatThrownBy(() -> nodes.launch(join + token, 2)).hasStackTraceContaining("second pair of quotes");
+        assertThatThrownBy(() -> nodes.launch(join + "\"'" + token + "'\"", 2))
+                .hasStackTraceContaining("auth.token: it is in quotes");
         nodes.start(join + '"' + token + '"', 2);
     }
 

@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a mistaken {@code data.dir} from becoming a new, empty node. A directory that holds a node is always accepted,
- * however it got its name.
+ * Keeps a mistaken {@code data.dir} from becoming a new, empty node. These checks accept a directory that holds a
+ * node, however it got its name.
  */
 final class DataDirChecks {
     private static final Logger LOG = LoggerFactory.getLogger(DataDirChecks.class);
@@ -34,7 +34,7 @@ final class DataDirChecks {
         if (COMMENT.matcher(name).find()) {
             problems.add("data.dir \"" + name + "\" holds no node, and its comment would become part of the"
                     + " directory's name; " + Settings.COMMENT_REMEDY);
-        } else if (name.startsWith("~") || name.startsWith("$") || name.contains("${") || name.contains("/$")) {
+        } else if (name.startsWith("~") || name.startsWith("$") || name.contains("/$")) {
             problems.add("data.dir \"" + name + "\" holds no node, and its " + (name.startsWith("~") ? "~" : "$")
                     + " is not expanded; give the absolute path");
         }

@@ -3,6 +3,7 @@ package io.flotilla.example.kv.config;
 import io.flotilla.FlotillaException;
 import io.flotilla.example.kv.api.Durations;
 import io.flotilla.server.TextFile;
+import io.flotilla.server.UnrenderedSetting;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.NoSuchFileException;
@@ -12,6 +13,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
@@ -38,6 +40,7 @@ public final class Settings {
     private final Set<String> known;
     private final List<String> problems;
     private final Set<String> flags = new HashSet<>();
+    private final Set<String> emptyInFile = new HashSet<>();
     private boolean isRead = true;
 
     /**
@@ -47,8 +50,23 @@ public final class Settings {
      * @param problems receives the validation errors
      */
     public Settings(List<String> arguments, Set<String> known, List<String> problems) {
+        this(arguments, Map.of(), known, problems);
+    }
+
+    /**
+     * Reads the arguments and the environment. Variables such as FLOTILLA_HOST_ID override the file, and flags override
+     * both.
+     */
+    Settings(List<String> arguments, Map<String, String> environment, Set<String> known, List<String> problems) {
         this.known = known;
         this.problems = problems;
+        readArguments(arguments);
+        readEnvironment(environment);
+        values.forEach(
+                (name, value) -> findUnrendered(name, value).ifPresent(problem -> problems.add(name + ": " + problem)));
+    }
+
+    private void readArguments(List<String> arguments) {
         boolean fileSeen = false;
         for (int i = 0; i < arguments.size(); i++) {
             String argument = arguments.get(i);
@@ -81,24 +99,34 @@ public final class Settings {
         }
     }
 
-    /**
-     * Reads the arguments and the environment. Variables such as FLOTILLA_HOST_ID override the file, and flags override
-     * both.
-     */
-    Settings(List<String> arguments, Map<String, String> environment, Set<String> known, List<String> problems) {
-        this(arguments, known, problems);
+    private void readEnvironment(Map<String, String> environment) {
         // Other FLOTILLA_ variables are ignored: Kubernetes sets some for a service named flotilla.
         for (String name : known) {
             String value =
                     environment.get("FLOTILLA_" + name.toUpperCase(Locale.ROOT).replace('.', '_'));
             // Deployment templates turn unset variables into empty ones, which must not turn access control off.
-            if (value != null && !flags.contains(name) && !(value.isBlank() && NodeRecord.SECURITY.contains(name))) {
+            if (value != null
+                    && !flags.contains(name)
+                    && !(unquote(value).isEmpty() && NodeRecord.SECURITY.contains(name))) {
                 String inFile = values.put(name, unquote(value));
                 if (inFile != null && !inFile.isEmpty()) {
                     overridden.put(name, inFile);
                 }
             }
         }
+    }
+
+    /** An empty flag turns a setting off. An empty line of the file would do that by accident. */
+    private Optional<String> findUnrendered(String name, String value) {
+        if (name.equals("auth.token")) {
+            return Secrets.findUnrendered(value);
+        }
+        if (value.isEmpty() && (flags.contains(name) || !emptyInFile.contains(name))) {
+            return Optional.empty();
+        }
+        return name.equals("data.dir")
+                ? UnrenderedSetting.problemOfDirectory(value, Path.of(""))
+                : UnrenderedSetting.problem(value);
     }
 
     /** Returns the file's value of a setting if the environment has replaced it, and otherwise null. */
@@ -204,7 +232,12 @@ public final class Settings {
             isRead = false;
             problems.add("the properties file " + file + " cannot be read: " + reason(e));
         }
-        read.forEach((name, value) -> put(name + " in " + file, name, value));
+        read.forEach((name, value) -> {
+            put(name + " in " + file, name, value);
+            if (unquote(value).isEmpty()) {
+                emptyInFile.add(name);
+            }
+        });
     }
 
     private static String reason(Exception e) {

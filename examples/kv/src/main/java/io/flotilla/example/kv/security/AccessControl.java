@@ -26,7 +26,7 @@ public final class AccessControl {
             new AccessControl(null, "", new AccessRules(Map.of(), Map.of(), List.of()));
 
     /** The remedy for each of {@link #warnings}. */
-    public static final String WARNING_REMEDY = "write only the secret or the common name, unless it really has them";
+    public static final String WARNING_REMEDY = "write only the common name, unless it really has them";
 
     private static final Logger LOG = LoggerFactory.getLogger(AccessControl.class);
     private static final String BEARER = "Bearer ";

@@ -4,8 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.example.kv.api.Caller;
 import io.flotilla.example.kv.api.Role;
+import io.flotilla.example.kv.config.Secrets;
 import io.flotilla.example.kv.store.Sha256;
 import io.flotilla.server.TextFile;
+import io.flotilla.server.UnrenderedSetting;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -14,6 +16,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -29,7 +32,7 @@ record AccessRules(Map<String, Caller> byTokenHash, Map<String, Caller> byCommon
     private static final Pattern RULE =
             Pattern.compile("(read|write|admin)\\s+(?:token\\s+(\\S+)\\s+([!-~]+)|cert\\s+(.+))");
     private static final String HASH_PREFIX = "sha256:";
-    private static final Pattern QUOTED = Pattern.compile("[\"'\u2018\u201c].*[\"'\u2019\u201d]");
+    private static final Pattern QUOTED = Pattern.compile("[\"'].*[\"']");
     private static final Pattern SUBJECT = Pattern.compile("(?i)(?:^|[,/=]\\s*)CN\\s*=");
     private static final Pattern COMMENT = Pattern.compile("\\s#");
     private static final Pattern NO_BREAK_SPACE = Pattern.compile("[\\u00a0\\u2007\\u202f]");
@@ -64,12 +67,19 @@ record AccessRules(Map<String, Caller> byTokenHash, Map<String, Caller> byCommon
             }
         }
         if (!matches) {
-            return "must be \"ROLE token NAME SECRET\" or \"ROLE cert NAME\", with the role read, write or admin";
+            return UnrenderedSetting.problem(line)
+                    .map(problem -> "is unrendered: " + problem)
+                    .orElse(
+                            "must be \"ROLE token NAME SECRET\" or \"ROLE cert NAME\", with the role read, write or admin");
         }
         Role role = Role.valueOf(rule.group(1).toUpperCase(Locale.ROOT));
         String secret = rule.group(3);
         if (secret == null) {
             String name = rule.group(4).replace("\\#", "#");
+            Optional<String> unrendered = UnrenderedSetting.problem(name);
+            if (unrendered.isPresent()) {
+                return "has an unrendered name: " + unrendered.get();
+            }
             if (QUOTED.matcher(name).matches()) {
                 warnings.add(where + "has quotes, which count as part of the certificate's name");
             } else if (SUBJECT.matcher(name).find()) {
@@ -77,8 +87,10 @@ record AccessRules(Map<String, Caller> byTokenHash, Map<String, Caller> byCommon
             }
             return byCommonName.put(name, new Caller("cert:" + name, role)) == null ? "" : "repeats a certificate name";
         }
-        if (QUOTED.matcher(secret).matches()) {
-            warnings.add(where + "has quotes, which count as part of the secret");
+        Optional<String> unrendered = Secrets.findUnrendered(secret);
+        if (unrendered.isPresent()) {
+            return "has an unrendered secret: " + unrendered.get()
+                    + ". If this is the real secret, write sha256: and its hash";
         }
         String lower = secret.toLowerCase(Locale.ROOT);
         boolean hashed = lower.startsWith(HASH_PREFIX);

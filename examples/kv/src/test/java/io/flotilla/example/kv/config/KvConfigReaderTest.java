@@ -135,6 +135,31 @@ class KvConfigReaderTest {
         assertThat(refused.problems()).anySatisfy(problem -> assertThat(problem).contains(words));
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        auth.file =                   | auth.file: it is empty
+        auth.file = ""                | auth.file: it is empty
+        replicas =                    | replicas: it is empty
+        http.allowed.hosts = ${NAMES} | http.allowed.hosts: variables are not expanded
+        auth.token = {{token}}        | auth.token: templates are not expanded
+        zone = \u201ca\u201d          | zone: it has typographic quotes
+        """)
+    void unrenderedLineIsRefusedUnlessAFlagReplacesIt(String line, String words) throws Exception {
+        String file = Files.writeString(directory.resolve("a.properties"), line).toString();
+
+        assertThat(refusal(with(file))).hasMessageContaining(words);
+        assertThat(KvConfigReader.read(with(file, "--" + line.split(" ", 2)[0] + "=")))
+                .isEqualTo(KvConfigReader.read(GOOD));
+    }
+
+    @Test
+    void unrenderedDirectoryThatHoldsANodeMustBeMovedFirst() throws Exception {
+        Path literal = directory.resolve("{{ data }}");
+        Files.createDirectories(literal.resolve("raft"));
+
+        assertThat(refusal(with("--data.dir=" + literal))).hasMessageContaining(literal + " holds data: move it");
+    }
+
     @Test
     void allProblemsAreListedTogether() {
         KvConfigException refused = refusal(List.of("--groups=0", "--colour=red", "--members=x", "--insecure=1"));

@@ -56,19 +56,35 @@ class AccessRulesTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {
-                "read cert \"my app\"",
-                "read cert 'app'",
-                "read cert CN=app",
-                "read cert O=shop, cn = app",
-                "read token a \"" + SECRET + "\""
-            })
+            strings = {"read cert \"my app\"", "read cert 'app'", "read cert CN=app", "read cert O=shop, cn = app"})
     void quotesAndASubjectCauseAWarning(String line) throws IOException {
         assertThat(read("read cert O'Brien\n" + line).warnings())
                 .singleElement()
                 .asString()
                 .contains("line 2", "as part of the")
                 .doesNotContain(SECRET);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "admin token a ${" + SECRET + "}",
+                "admin token a {{" + SECRET + "}}",
+                "admin token a {{ " + SECRET + " }}",
+                "admin token a \"" + SECRET + "\"",
+                "admin token a \u201c" + SECRET + "\u201d",
+                "admin cert ${NAME}"
+            })
+    void unrenderedRuleIsRefused(String line) {
+        assertThatThrownBy(() -> read(line))
+                .hasMessageContainingAll("line 1", "unrendered")
+                .hasMessageNotContaining(SECRET);
+    }
+
+    @Test
+    void secretMayHaveOtherSpecialCharacters() throws IOException {
+        assertThat(read("admin token a $HOME://{a}'\"\\" + SECRET + ";").byTokenHash())
+                .hasSize(1);
     }
 
     private AccessRules read(String text) throws IOException {
