@@ -1,4 +1,5 @@
 # In the unpacked archive: docker build -f deploy/Dockerfile -t flotilla-kv .
+# After the first start of all nodes, run "flotilla-kv init" once, by hand; see conf/flotilla-kv.properties.
 FROM eclipse-temurin:17-jre
 COPY bin /opt/flotilla-kv/bin
 COPY lib /opt/flotilla-kv/lib

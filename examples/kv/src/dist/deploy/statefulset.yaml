@@ -3,6 +3,9 @@
 #     '--names=localhost,kv,kv-client,kv-client.default.svc,kv-client.default.svc.cluster.local,*.kv.default.svc.cluster.local'
 #   mkdir secret && cp pki/ca.pem pki/auth.conf pki/kv-* secret
 #   kubectl create secret generic kv --from-file=secret
+# After the first apply, once the pods run, form the cluster. Never automate this, or lost volumes become an empty cluster:
+#   kubectl exec kv-0 -- flotilla-kv init --endpoints=localhost:7002 \
+#     --tls.ca=/secret/ca.pem --tls.cert=/identity/node.pem --tls.key=/identity/node.key
 # Replace "default" with your namespace. To apply a changed template, see "Kubernetes" in docs/operations.md.
 # Before scaling down, run "flotilla-kv remove" for the pod and delete its volume claim afterwards.
 apiVersion: v1

@@ -3,6 +3,7 @@ package io.flotilla.example.kv;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.example.kv.api.KvService;
+import io.flotilla.example.kv.api.NewNode;
 import io.flotilla.example.kv.api.Release;
 import io.flotilla.example.kv.api.WatchCursor;
 import io.flotilla.example.kv.cli.Cli;
@@ -18,6 +19,7 @@ import io.flotilla.example.kv.node.GroupMachines;
 import io.flotilla.example.kv.node.HostWiring;
 import io.flotilla.example.kv.node.Joining;
 import io.flotilla.example.kv.node.LeaderZone;
+import io.flotilla.example.kv.node.NewInitialMember;
 import io.flotilla.example.kv.node.NodeParts;
 import io.flotilla.example.kv.node.NodeTransport;
 import io.flotilla.example.kv.node.SeedDiscovery;
@@ -73,6 +75,9 @@ public final class KvNode implements AutoCloseable {
     private final @Nullable ThriftServer thrift;
 
     private KvNode(KvConfig given, Duration joinTimeout, LogDbFactory logStore) throws KvStoreException, IOException {
+        if (NewInitialMember.mustWait(given)) {
+            awaitInit(given);
+        }
         KvConfig config = completeFromSeeds(given, joinTimeout);
         boolean joins = config.join() != null && !config.isInitialMember() && !config.hasJoined();
         try {
@@ -140,13 +145,22 @@ public final class KvNode implements AutoCloseable {
             return given;
         }
         SeedDiscovery discovery = new SeedDiscovery(given);
-        PortSecurity security = HostWiring.httpSecurity(
-                given,
-                AccessControl.of(given.clients().authFile(), discovery.info().deployment()));
-        try (HttpServer waiting = HttpServer.waiting(
-                listenAddress(given, given.httpPort()), security, discovery::info, discovery::waitingReason)) {
+        try (HttpServer waiting = serveWhileWaiting(given, discovery)) {
             return discovery.await();
         }
+    }
+
+    private static void awaitInit(KvConfig given) throws IOException {
+        NewInitialMember member = new NewInitialMember(given);
+        try (HttpServer waiting = serveWhileWaiting(given, member)) {
+            member.await();
+        }
+    }
+
+    private static HttpServer serveWhileWaiting(KvConfig given, NewNode node) throws IOException {
+        PortSecurity security = HostWiring.httpSecurity(
+                given, AccessControl.of(given.clients().authFile(), node.info().deployment()));
+        return HttpServer.waiting(listenAddress(given, given.httpPort()), security, node);
     }
 
     private static InetSocketAddress listenAddress(KvConfig config, int port) {

@@ -3,44 +3,24 @@ package io.flotilla.example.kv;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.flotilla.example.infrastructure.ChildJvm;
 import io.flotilla.example.kv.client.KvClient;
 import io.flotilla.example.kv.security.ClientTls;
 import io.flotilla.example.kv.thrift.KeyValueException;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Host names with TLS. The scenario runs in its own JVM, which resolves names from a hosts file and not through DNS.
- */
+/** Host names with TLS. */
 @Tag("long")
 @Tag("release")
 class HostNamesTest {
     @Test
     void namesWithAnUnderscoreOrATrailingDotWorkAndAreVerified(@TempDir Path directory) throws Exception {
-        Path hosts = Files.writeString(
-                directory.resolve("hosts"), "127.0.0.1 localhost kv_1 kv-2.test. wrong_name wrong.test.\n");
-        List<String> command = ChildJvm.command(Scenario.class, "-Djdk.net.hosts.file=" + hosts);
-        command.add(directory.toString());
-        Path output = directory.resolve("output");
-        Process process = new ProcessBuilder(command)
-                .redirectErrorStream(true)
-                .redirectOutput(output.toFile())
-                .start();
-        try {
-            assertThat(process.waitFor(2 * TestNodes.TIMEOUT.toSeconds(), TimeUnit.SECONDS))
-                    .isTrue();
-        } finally {
-            process.destroyForcibly();
-        }
-        assertThat(process.exitValue()).as(Files.readString(output)).isZero();
+        HostsFileJvm.run(Scenario.class, directory, "kv_1 kv-2.test. wrong_name wrong.test.");
     }
 
     /** Exits with 1 if an assertion fails. */
@@ -64,12 +44,14 @@ class HostNamesTest {
             nodes.succeeds(1, "certs", pki.toString(), "--nodes=n1=kv_1,n2=kv-2.test.");
             nodes.name(1, "kv_1");
             nodes.name(2, "kv-2.test.");
-            nodes.launch(
+            var started = nodes.launchWaiting(
                     nodes.seeds(1, 2) + " --groups=1 --http.tls --http.insecure --tls.ca=" + pki.resolve("ca.pem")
                             + " --tls.cert=" + pki.resolve("n#.pem") + " --tls.key=" + pki.resolve("n#.key"),
                     1,
                     2);
             String ca = "--tls.ca=" + pki.resolve("ca.pem");
+            nodes.succeeds(1, "init", ca);
+            started.join();
             TestNodes.await(() -> nodes.succeeds(1, "put", "a", "1", ca));
             for (int node : List.of(1, 2)) {
                 TestNodes.await(

@@ -111,6 +111,11 @@ final class TestNodes implements AutoCloseable {
                 .forEach(CompletableFuture::join);
     }
 
+    /** As {@link #launch}, in the background, for nodes that wait for init. */
+    CompletableFuture<Void> launchWaiting(String flags, int... nodes) {
+        return CompletableFuture.runAsync(() -> launch(flags, nodes), task -> new Thread(task).start());
+    }
+
     private void launchOne(String flags, int node) {
         List<String> arguments = new ArrayList<>(List.of(
                 "--host.id=n" + node,

@@ -33,6 +33,7 @@ import picocli.CommandLine.Command;
             KeyCommands.Txn.class,
             WatchCommand.class,
             LockCommand.class,
+            InitCommand.class,
             StatusCommand.class,
             NodeCommands.Members.class,
             NodeCommands.Remove.class,

@@ -43,7 +43,7 @@ final class Endpoints {
     private static final Duration MIN_TOTAL_TIME = Duration.ofSeconds(5);
 
     /** Requests that are not GETs, but that do no harm if they are applied twice. */
-    private static final Pattern REPEATABLE = Pattern.compile("/raft/(backup|check|del|drain|transfer)\\?.*");
+    private static final Pattern REPEATABLE = Pattern.compile("/raft/(backup|check|del|drain|init|transfer)(\\?.*)?");
 
     @Option(
             names = "--endpoints",
@@ -124,6 +124,18 @@ final class Endpoints {
         copy.current = current;
         copy.chosen = chosen;
         return copy;
+    }
+
+    /** Returns an instance for each endpoint, which never fails over to another. */
+    List<Endpoints> each() throws IOException {
+        var unused = client(); // the copies share it
+        List<Endpoints> each = new ArrayList<>();
+        for (String address : addresses) {
+            Endpoints one = copy();
+            one.addresses = List.of(address);
+            each.add(one);
+        }
+        return each;
     }
 
     /** Makes all further requests end within this time from now, or 5 s if that is longer. Copies are not limited. */

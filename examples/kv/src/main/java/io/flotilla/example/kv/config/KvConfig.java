@@ -67,6 +67,13 @@ public record KvConfig(
         return join != null && !isInitialMember && members.size() == 1;
     }
 
+    /** Whether a new cluster with this node waits for {@code flotilla-kv init}, because it is beyond loopback. */
+    public boolean needsInit() {
+        return !listen.isLoopback()
+                || !members.values().stream().allMatch(HostPort::isLoopback)
+                || !cluster.seeds().stream().allMatch(HostPort::isLoopback);
+    }
+
     /** Returns these settings with the name, members and group count of the cluster to join. */
     public KvConfig withClusterInfo(String name, SortedMap<String, HostPort> hosts, int groupCount, boolean tags) {
         return with(name, hosts, groupCount, tags, isInitialMember);

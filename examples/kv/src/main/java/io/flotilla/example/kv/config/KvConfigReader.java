@@ -29,7 +29,8 @@ public final class KvConfigReader {
             host.address (to join an existing one, or with bootstrap.expect to do either). Settings are recorded:
             later starts need only data.dir and tls.*. Flags override variables such as FLOTILLA_HOST_ID, which
             override the file. Security settings stay on until a start turns them off: --http.tls=false, --auth.file=
-            or --http.allowed.hosts= with no value, or --insecure in place of tls.*.
+            or --http.allowed.hosts= with no value, or --insecure in place of tls.*. Beyond loopback, empty nodes form a
+            new cluster only on "flotilla-kv init".
 
               data.dir       data directory (required)
               host.id        unique name of this node

@@ -63,6 +63,9 @@ final class AdminRoutes {
                         "/raft/seed",
                         Role.READ,
                         () -> Response.ok(service.admin().seed())),
+                // This node has its cluster. HttpServer.waiting serves the request before that.
+                new Route(
+                        "POST", "/raft/init", Role.ADMIN, request -> CompletableFuture.completedFuture(Response.DONE)),
                 new Route("POST", "/raft/drain", Role.ADMIN, this::drain),
                 new Route("POST", "/raft/transfer", Role.ADMIN, this::transfer),
                 new Route("POST", "/raft/check", Role.ADMIN, this::check),

@@ -1,8 +1,8 @@
 package io.flotilla.example.kv.http;
 
 import io.flotilla.example.kv.api.KvService;
+import io.flotilla.example.kv.api.NewNode;
 import io.flotilla.example.kv.api.Role;
-import io.flotilla.example.kv.api.SeedInfo;
 import io.flotilla.example.kv.api.WatchCursor;
 import io.flotilla.example.kv.security.PortSecurity;
 import io.flotilla.example.kv.server.Listener;
@@ -14,7 +14,6 @@ import io.netty.channel.ChannelPipeline;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
-import java.util.function.Supplier;
 
 /** The HTTP server of a node, on event loops of its own or on those of the engine. */
 public final class HttpServer implements AutoCloseable {
@@ -50,15 +49,16 @@ public final class HttpServer implements AutoCloseable {
         return new HttpServer(address, loops, limits, security, new Router(service, security));
     }
 
-    /** Listens for a node that has not found its cluster yet. It answers only other seeds and liveness probes. */
-    public static HttpServer waiting(
-            InetSocketAddress address, PortSecurity security, Supplier<SeedInfo> seed, Supplier<String> reason)
+    /** Listens for a node that has not found its cluster yet. It answers only seeds, init and liveness probes. */
+    public static HttpServer waiting(InetSocketAddress address, PortSecurity security, NewNode node)
             throws IOException {
         List<Route> routes = List.of(
                 Route.immediate("/healthz", Role.NONE, () -> Response.DONE),
-                Route.immediate("/raft/seed", Role.READ, () -> Response.ok(seed.get())));
+                Route.immediate("/raft/seed", Role.READ, () -> Response.ok(node.info())),
+                new Route(
+                        "POST", "/raft/init", Role.ADMIN, request -> node.init().thenApply(formed -> Response.DONE)));
         Route.Handler others = request -> {
-            throw new BadRequestException(503, "this node has no cluster yet; " + reason.get());
+            throw new BadRequestException(503, "this node has no cluster yet; " + node.waitingReason());
         };
         HttpLimits limits = HttpLimits.DEFAULT.withCursorBytes(WatchCursor.maxLength(WatchCursor.MAX_GROUPS));
         return new HttpServer(address, Listener.own(1), limits, security, new Router(routes, security, others));

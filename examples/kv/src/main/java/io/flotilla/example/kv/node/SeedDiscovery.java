@@ -1,6 +1,9 @@
 package io.flotilla.example.kv.node;
 
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
 import io.flotilla.example.kv.api.HostPort;
+import io.flotilla.example.kv.api.NewNode;
 import io.flotilla.example.kv.api.SeedInfo;
 import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.example.kv.config.SeedRecord;
@@ -14,7 +17,10 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,15 +29,19 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The seeds bootstrap only if all of them answer and none belongs to a cluster. Each records that decision before it
  * acts, and adopts any decision that names its own data directory. A seed that was wiped since has another token, so it
- * joins. Hence no second cluster forms while one seed keeps its data.
+ * joins. Hence no second cluster forms while one seed keeps its data. Beyond loopback, a seed decides only on
+ * {@code flotilla-kv init}, so none forms when all have lost it either.
  */
-public final class SeedDiscovery {
+public final class SeedDiscovery implements NewNode {
     private static final Logger LOG = LoggerFactory.getLogger(SeedDiscovery.class);
     private static final long PAUSE_NS = 200_000_000L;
     private static final int DEFAULT_GROUPS = 32;
 
     private final KvConfig config;
     private final MemberClient client;
+    /** The request of init that the next round serves; null if there is none. */
+    private final AtomicReference<@Nullable CompletableFuture<@Nullable Void>> nextRound = new AtomicReference<>();
+
     private volatile SeedRecord record;
     private volatile String waiting = "asking the seeds";
 
@@ -45,7 +55,7 @@ public final class SeedDiscovery {
                 : stored;
     }
 
-    /** Returns this node's response to other seeds. Thread safe. */
+    @Override
     public SeedInfo info() {
         SeedRecord now = record;
         return new SeedInfo(
@@ -60,9 +70,14 @@ public final class SeedDiscovery {
                 Map.of(config.hostId(), config.address().toString()));
     }
 
-    /** Returns why this node has no cluster yet. Thread safe. */
+    @Override
     public String waitingReason() {
         return waiting;
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> init() {
+        return nextRound.updateAndGet(known -> known != null ? known : new CompletableFuture<>());
     }
 
     /**
@@ -75,6 +90,7 @@ public final class SeedDiscovery {
             if (Thread.currentThread().isInterrupted()) {
                 throw new JoinException("interrupted while waiting for the seeds");
             }
+            CompletableFuture<@Nullable Void> init = nextRound.getAndSet(null);
             List<SeedInfo> seeds = new ArrayList<>();
             List<String> problems = new ArrayList<>();
             for (HostPort seed : config.cluster().seeds()) {
@@ -103,9 +119,14 @@ public final class SeedDiscovery {
                     pause(String.valueOf(e.getMessage()));
                 }
             } else if (problems.isEmpty()) {
-                decide(seeds);
+                decide(seeds, init != null || !config.needsInit());
             } else {
                 pause("a new cluster needs all seeds: " + problems.get(0));
+            }
+            if (init != null && record.initial().isEmpty()) {
+                init.completeExceptionally(new FlotillaException.Unavailable(Outcome.NOT_APPLIED, waiting, null));
+            } else if (init != null) {
+                init.complete(null);
             }
         }
         SortedMap<String, HostPort> members = new TreeMap<>();
@@ -115,7 +136,7 @@ public final class SeedDiscovery {
         return config.bootstrapping(info().deployment(), members, info().groups());
     }
 
-    private void decide(List<SeedInfo> seeds) throws IOException {
+    private void decide(List<SeedInfo> seeds, boolean mayBootstrap) throws IOException {
         SeedInfo own = info();
         Map<String, String> tokens = new TreeMap<>();
         Map<String, String> addresses = new TreeMap<>();
@@ -124,7 +145,7 @@ public final class SeedDiscovery {
             addresses.putAll(seed.addresses());
         }
         if (!own.token().equals(tokens.get(own.hostId())) && tokens.size() == seeds.size()) {
-            pause("the seeds have not bootstrapped a cluster yet");
+            pause("this node is no seed, and the seeds have not bootstrapped a cluster yet");
         } else if (tokens.size() < seeds.size()
                 || Set.copyOf(addresses.values()).size() < seeds.size()) {
             pause("the seeds must have different values of host.id and host.address, but have " + addresses);
@@ -133,6 +154,9 @@ public final class SeedDiscovery {
                         || seed.groups() != own.groups()
                         || seed.keyTags() != own.keyTags())) {
             pause("the seeds differ in deployment, groups or key.tags; give all of them the same values");
+        } else if (!mayBootstrap) {
+            pause("no seed has any data. To form a new, empty cluster, run: flotilla-kv init. If they had data, check"
+                    + " their volumes, or restore a backup");
         } else {
             record = new SeedRecord(own.token(), tokens, addresses).write(config.dataDir());
         }

@@ -75,8 +75,7 @@ class HttpServerTest {
     void valueThatIsNotUtf8IsOnlyInBase64() throws Exception {
         RawClient.form(server.port(), "/raft/key?key=a", "val=%ff%00%80x");
 
-        assertThat(once("GET", "/raft/key?key=a").text())
-                .endsWith("{\"valueBase64\":\"/wCAeA==\",\"revision\":1}}");
+        assertThat(once("GET", "/raft/key?key=a").text()).endsWith("{\"valueBase64\":\"/wCAeA==\",\"revision\":1}}");
     }
 
     @Test

@@ -53,6 +53,11 @@ class NetworkFaultsTest {
             for (int node : NODES) {
                 network.start(node, nodeCommand(node), log(node));
             }
+            List<String> init = ChildJvm.command(KvNode.class, "-Xmx128m");
+            init.addAll(List.of("init", "--endpoints=" + address(1) + ":" + HTTP_PORT));
+            assertThat(network.start(CLIENT, init, directory.resolve("init.log"))
+                            .waitFor())
+                    .isZero();
             awaitFullService();
             Process workload = network.start(CLIENT, workloadCommand(), log(CLIENT));
             awaitWrites();
