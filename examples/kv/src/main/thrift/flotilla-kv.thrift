@@ -30,7 +30,7 @@ exception KeyValueException {
 struct Value {
   /** The bytes; not set if nothing is stored. */
   1: optional binary value,
-  /** The log index of the last write; 0 if nothing is stored. */
+  /** The revision of the last write, which only grows; 0 if nothing is stored. */
   2: i64 revision,
   /** The time until the key expires, if it has a TTL. */
   3: optional i64 ttlMs,

@@ -192,7 +192,7 @@ class Value(object):
 
     Attributes:
      - value: The bytes; not set if nothing is stored.
-     - revision: The log index of the last write; 0 if nothing is stored.
+     - revision: The revision of the last write, which only grows; 0 if nothing is stored.
      - ttlMs: The time until the key expires, if it has a TTL.
 
     """

@@ -22,6 +22,7 @@ import io.flotilla.example.kv.node.LeaderZone;
 import io.flotilla.example.kv.node.NewInitialMember;
 import io.flotilla.example.kv.node.NodeParts;
 import io.flotilla.example.kv.node.NodeTransport;
+import io.flotilla.example.kv.node.RepairedGroups;
 import io.flotilla.example.kv.node.SeedDiscovery;
 import io.flotilla.example.kv.rpc.ThriftLimits;
 import io.flotilla.example.kv.rpc.ThriftServer;
@@ -79,6 +80,7 @@ public final class KvNode implements AutoCloseable {
             awaitInit(given);
         }
         KvConfig config = completeFromSeeds(given, joinTimeout);
+        RepairedGroups.raiseRevisions(config, logStore);
         boolean joins = config.join() != null && !config.isInitialMember() && !config.hasJoined();
         try {
             AccessControl access = AccessControl.of(config.clients().authFile(), config.deployment());

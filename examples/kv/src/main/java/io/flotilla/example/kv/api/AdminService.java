@@ -14,7 +14,7 @@ public interface AdminService {
     /** A configuration and the moves that it requires. */
     record Plan(PlacementConfig config, List<Move> moves) {}
 
-    /** A group's state, held by one node for a backup. */
+    /** A group's state, held by one node for a backup. No revision in it exceeds {@code index}. */
     record BackupView(String host, long id, long index) {}
 
     /**

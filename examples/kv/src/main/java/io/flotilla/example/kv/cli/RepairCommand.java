@@ -8,6 +8,7 @@ import io.flotilla.example.kv.api.GroupNames;
 import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.example.kv.config.KvConfigException;
 import io.flotilla.example.kv.config.KvConfigReader;
+import io.flotilla.example.kv.config.RepairRecord;
 import io.flotilla.example.kv.config.Settings;
 import io.flotilla.example.kv.node.HostWiring;
 import io.flotilla.example.kv.store.KvStoreException;
@@ -22,6 +23,7 @@ import java.util.Set;
 import java.util.Stack;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IParameterPreprocessor;
@@ -42,7 +44,8 @@ import picocli.CommandLine.Spec;
         synopsisHeading = "usage: ",
         description = {
             "Recover a stopped node from permanent loss of quorum.",
-            "The node becomes the only member of its groups and keeps its data; writes that only other nodes had are lost."
+            "The node becomes the only member of its groups and keeps its data; writes that only other nodes had are lost.",
+            "New revisions are higher than all that those had."
         },
         footerHeading = "%nSteps:%n",
         footer = {
@@ -129,6 +132,14 @@ final class RepairCommand implements Callable<Integer> {
             out.println("node " + config.hostId() + " of deployment " + config.deployment());
             List<RepairPlan> plans = plans(host, chosen);
             Map<Long, String> damage = discard ? Map.of() : RepairCheck.findDamage(config, host, plans);
+            if (apply && !discard) {
+                RepairRecord.add(
+                        config.dataDir(),
+                        plans.stream()
+                                .filter(plan ->
+                                        isRepairable(plan, damage) && plan.groupId() != Placement.METADATA_GROUP)
+                                .collect(Collectors.toMap(RepairPlan::groupId, RepairPlan::commitIndex)));
+            }
             return run(host, plans, damage, out);
         }
     }
@@ -156,10 +167,14 @@ final class RepairCommand implements Callable<Integer> {
         return chosen == null ? host.plans() : chosen.stream().map(host::plan).toList();
     }
 
+    private static boolean isRepairable(RepairPlan plan, Map<Long, String> damage) {
+        return plan.obstacle() == null && !damage.containsKey(plan.groupId());
+    }
+
     private int run(StoppedHost host, List<RepairPlan> plans, Map<Long, String> damage, PrintStream out) {
         int left = 0;
         for (RepairPlan plan : plans) {
-            boolean possible = discard || (plan.obstacle() == null && !damage.containsKey(plan.groupId()));
+            boolean possible = discard || isRepairable(plan, damage);
             out.println(GroupNames.nameMetadataGroup(
                     discard
                             ? "group " + plan.groupId() + ": delete the local replica (last index " + plan.lastIndex()

@@ -89,7 +89,7 @@ public final class BackupViews implements AutoCloseable {
                             KvView view = (KvView) requireNonNull(host.staleRead(group, new KvQuery.Freeze()));
                             long id = ids.incrementAndGet();
                             hold(id, view);
-                            return new AdminService.BackupView(self, id, view.appliedIndex());
+                            return new AdminService.BackupView(self, id, view.highestRevision());
                         },
                         executor);
     }

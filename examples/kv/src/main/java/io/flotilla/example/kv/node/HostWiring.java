@@ -60,6 +60,12 @@ public final class HostWiring {
                 .build();
     }
 
+    /** Returns the configuration of a host that neither listens nor connects. */
+    static NodeHostConfig isolatedHost(KvConfig config, LogDbFactory logStore) {
+        return builder(config, logStore, (deployment, hostId, listen, clock) -> new NoNetwork(listen))
+                .build();
+    }
+
     private static NodeHostConfig.Builder builder(KvConfig config, LogDbFactory logStore, TransportFactory transport) {
         return NodeHostConfig.builder(
                         config.deployment() + (config.keyTags() ? KEY_TAGS_SUFFIX : ""),

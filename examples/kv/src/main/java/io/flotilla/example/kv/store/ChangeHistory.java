@@ -24,8 +24,8 @@ public final class ChangeHistory {
     /** Bounds how long a read holds the lock. */
     private static final int MAX_EXAMINED = 4096;
 
-    /** The changes of one applied batch; {@code revision} is that of the last. */
-    private record Chunk(Group group, List<Change> changes, long revision, int bytes) {}
+    /** The changes of one applied batch; {@code index} is that of the last. */
+    private record Chunk(Group group, List<Change> changes, long index, int bytes) {}
 
     private final Map<Long, Group> replicas = new ConcurrentHashMap<>();
     private final ArrayDeque<Chunk> oldestFirst = new ArrayDeque<>();
@@ -65,8 +65,8 @@ public final class ChangeHistory {
         while (bytes > maxBytes) {
             Chunk oldest = oldestFirst.remove();
             bytes -= oldest.bytes;
-            if (oldest.group.chunks.remove(oldest.revision) != null) {
-                oldest.group.floor = Math.max(oldest.group.floor, oldest.revision);
+            if (oldest.group.chunks.remove(oldest.index) != null) {
+                oldest.group.floor = Math.max(oldest.group.floor, oldest.index);
             }
         }
     }
@@ -109,8 +109,8 @@ public final class ChangeHistory {
                 through = changes.through();
                 if (!list.isEmpty()) {
                     Chunk chunk =
-                            new Chunk(this, list, list.get(list.size() - 1).revision(), size);
-                    chunks.put(chunk.revision, chunk);
+                            new Chunk(this, list, list.get(list.size() - 1).index(), size);
+                    chunks.put(chunk.index, chunk);
                     oldestFirst.add(chunk);
                     bytes += size;
                     evict();
@@ -164,27 +164,27 @@ public final class ChangeHistory {
 
         private Changes collect(long after, long end, KeyFilter filter, int limitBytes) {
             List<Change> found = new ArrayList<>();
-            long revision = after; // of the command that is being read
+            long index = after; // of the command that is being read
             int commandStart = 0; // the position of its first change in the result
             long foundBytes = 0;
             int examined = 0;
             for (Chunk chunk : chunks.tailMap(after, false).values()) {
                 for (Change change : chunk.changes) {
-                    if (change.revision() <= after) {
+                    if (change.index() <= after) {
                         continue;
                     }
-                    if (change.revision() != revision) {
-                        if (change.revision() > end || examined >= MAX_EXAMINED) {
-                            return new Changes(found, Math.min(end, change.revision() - 1));
+                    if (change.index() != index) {
+                        if (change.index() > end || examined >= MAX_EXAMINED) {
+                            return new Changes(found, Math.min(end, change.index() - 1));
                         }
-                        revision = change.revision();
+                        index = change.index();
                         commandStart = found.size();
                     }
                     examined++;
                     if (filter.matches(change.key())) {
                         foundBytes += change.bytes();
                         if (foundBytes > limitBytes && commandStart > 0) {
-                            return new Changes(found.subList(0, commandStart), revision - 1);
+                            return new Changes(found.subList(0, commandStart), index - 1);
                         }
                         found.add(change);
                     }

@@ -7,7 +7,8 @@ import java.util.List;
 
 /**
  * Consecutive changes of one group, in log order. The changes of one command are never split. Encoded big-endian: i64
- * through, then per change u16 key length, key, i64 revision, i32 value length (-1 for a deletion), value.
+ * through, then per change u16 key length, key, i64 revision, i32 value length (-1 for a deletion), value. A revision
+ * that differs from its log index is preceded by the negated index, as i64.
  *
  * @param through the log index up to which the list is complete
  */
@@ -24,7 +25,11 @@ public record Changes(List<Change> list, long through) {
         ByteBuffer out = ByteBuffer.allocate(Long.BYTES + bytes()).putLong(through);
         for (Change change : list) {
             byte[] value = change.value();
-            out.putChar((char) change.key().length).put(change.key()).putLong(change.revision());
+            out.putChar((char) change.key().length).put(change.key());
+            if (change.index() != change.revision()) {
+                out.putLong(-change.index());
+            }
+            out.putLong(change.revision());
             if (value == null) {
                 out.putInt(-1);
             } else {
@@ -41,9 +46,10 @@ public record Changes(List<Change> list, long through) {
         List<Change> list = new ArrayList<>();
         while (in.hasRemaining()) {
             byte[] key = KvPage.readBytes(in, in.getChar());
-            long revision = in.getLong();
+            long first = in.getLong();
+            long revision = first < 0 ? in.getLong() : first;
             int length = in.getInt();
-            list.add(new Change(key, length == -1 ? null : KvPage.readBytes(in, length), revision));
+            list.add(new Change(key, length == -1 ? null : KvPage.readBytes(in, length), Math.abs(first), revision));
         }
         return new Changes(list, through);
     }

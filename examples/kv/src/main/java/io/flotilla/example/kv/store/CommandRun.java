@@ -25,11 +25,14 @@ final class CommandRun {
     private long index;
     private long timeMs;
 
+    private long revisionOffset;
+
     CommandRun(KvStore store, long groupId, Deadlines deadlines) {
         this.store = store;
         this.groupId = groupId;
         this.deadlines = deadlines;
         this.before = store.latestRecord(groupId);
+        this.revisionOffset = before.revisionOffset();
     }
 
     /** Returns the group time of the last command. */
@@ -42,11 +45,18 @@ final class CommandRun {
                 batch.result(execute(KvBatch.decode(entry.copyBytes())));
             } else if (KvTxn.isTxn(entry.buffer(), entry.offset(), entry.length())) {
                 batch.result(execute(KvTxn.decode(entry.copyBytes())));
+            } else if (RaiseRevisions.isRaise(entry.buffer(), entry.offset(), entry.length())) {
+                raise(RaiseRevisions.decode(entry.copyBytes()));
+                batch.result(revision());
             } else {
                 KvCommand command = KvCommand.decode(entry.buffer(), entry.offset(), entry.length());
                 byte[] value = command.value();
-                write(keyOf(command.key()), value == null ? KvValue.ABSENT : new KvValue(value, index));
-                batch.result(entry.length());
+                write(keyOf(command.key()), value == null ? KvValue.ABSENT : new KvValue(value, revision()));
+                if (revisionOffset == 0) {
+                    batch.result(entry.length());
+                } else {
+                    batch.result(result(entry.length(), List.of()));
+                }
             }
         }
         commit(batch.lastIndex());
@@ -55,12 +65,13 @@ final class CommandRun {
 
     /** Deletes a bounded number of expired keys. */
     void expire(Command timer) throws KvStoreException {
+        index = timer.index();
         timeMs = timer.timeMs();
         for (byte[] indexKey : deadlines.pollExpired(timeMs)) {
             byte[] key = ExpiryKey.keyOf(indexKey);
             writes.put(keyOf(indexKey), KvValue.ABSENT);
             writes.put(keyOf(key), KvValue.ABSENT);
-            changes.add(new Change(key, null, timer.index()));
+            changes.add(new Change(key, null, index, revision()));
         }
         commit(timer.index());
         store.expiredKeys().add(changes.size());
@@ -69,8 +80,9 @@ final class CommandRun {
     private void commit(long lastIndex) throws KvStoreException {
         long changedIndex = changes.isEmpty()
                 ? before.changedIndex()
-                : changes.get(changes.size() - 1).revision();
-        store.update(groupId, writes, new GroupRecord(before.generation(), lastIndex, timeMs, changedIndex));
+                : changes.get(changes.size() - 1).index();
+        store.update(
+                groupId, writes, new GroupRecord(before.generation(), lastIndex, timeMs, changedIndex, revisionOffset));
         store.history().ofReplica(groupId).append(before.appliedIndex(), new Changes(changes, lastIndex));
     }
 
@@ -103,7 +115,9 @@ final class CommandRun {
                 long deadlineMs = op.ttlMs() == 0 ? 0 : timeMs + op.ttlMs();
                 staged.put(
                         key,
-                        op.kind() == KvBatch.Kind.PUT ? new KvValue(op.value(), index, deadlineMs) : KvValue.ABSENT);
+                        op.kind() == KvBatch.Kind.PUT
+                                ? new KvValue(op.value(), revision(), deadlineMs)
+                                : KvValue.ABSENT);
                 continue;
             }
             KvValue own = staged.get(key);
@@ -117,9 +131,37 @@ final class CommandRun {
         for (Map.Entry<DataKey, KvValue> each : staged.entrySet()) {
             write(each.getKey(), each.getValue());
         }
-        return found.isEmpty()
-                ? Result.of(resultIfApplied)
-                : new Result(resultIfApplied, new KvPage(found, false).encode());
+        return result(resultIfApplied, found);
+    }
+
+    /** The proposer knows the log index. If the revision differs from that, it is the position of the page. */
+    private Result result(long value, List<KvPage.Item> found) {
+        return found.isEmpty() && revisionOffset == 0
+                ? Result.of(value)
+                : new Result(
+                        value,
+                        new KvPage(found, false, revisionOffset == 0 ? KvPage.NO_POSITION : revision()).encode());
+    }
+
+    private long revision() {
+        return index + revisionOffset;
+    }
+
+    /** Reads the whole group. It records no changes, because the repair has ended all watches. */
+    private void raise(RaiseRevisions command) throws KvStoreException {
+        long lastCertain = command.commitIndex() + revisionOffset;
+        revisionOffset = command.offsetAfter(revisionOffset);
+        try (KvView stored = store.liveView(groupId, timeMs)) {
+            stored.visit(new byte[0], item -> {
+                if (item.value().revision() > lastCertain) {
+                    writes.putIfAbsent(keyOf(item.key()), item.value());
+                }
+                return true;
+            });
+        }
+        writes.replaceAll((key, value) -> value.revision() > lastCertain && !key.isInternal()
+                ? new KvValue(value.value(), revision(), value.expiresMs())
+                : value);
     }
 
     /** Writes a key, updates the expiry index and records the change. A put in a group without TTLs needs no read. */
@@ -141,7 +183,7 @@ final class CommandRun {
         }
         writes.put(key, value);
         if (!key.isInternal()) {
-            changes.add(new Change(key.key(), value.value(), index));
+            changes.add(new Change(key.key(), value.value(), index, revision()));
         }
     }
 

@@ -16,7 +16,8 @@ import java.util.List;
  * number, i64 expiry.
  *
  * @param more whether further keys may follow the last item
- * @param position the {@linkplain Positions position} of the state that was read, or {@link #NO_POSITION}
+ * @param position the {@linkplain Positions position} of the state that was read, or {@link #NO_POSITION}. In
+ *     the result of a command in a repaired group, it is the revision of that command
  */
 public record KvPage(List<Item> items, boolean more, long position) {
     public static final long NO_POSITION = -1;

@@ -37,7 +37,7 @@ public final class KvSnapshot {
         BufferedOutputStream buffered = new BufferedOutputStream(out, BUFFER_BYTES);
         try (Cursor<DirectBuffer> cursor = environment.data.openCursor(txn)) {
             SnapshotFormat.Writer writer = new SnapshotFormat.Writer(buffered, record.appliedIndex());
-            writer.writeClock(record);
+            writer.writeProgress(record);
             MutableDirectBuffer first = KvEnvironment.allocateDirect(DataKey.KEY_OFFSET);
             DataKey.encodePrefix(first, groupId, record.generation());
             boolean found = cursor.get(first, GetOp.MDB_SET_RANGE);

@@ -277,7 +277,7 @@ public final class KvStore implements AutoCloseable {
                     this,
                     whileOpen(KvEnvironment::beginRead),
                     groupId,
-                    new GroupRecord(generation, appliedIndex(groupId)),
+                    latestRecord(groupId).inGeneration(generation),
                     nowMs,
                     pending);
             if (getOrCreateRecord(groupId).generation() == generation) {

@@ -20,11 +20,12 @@ import org.jspecify.annotations.Nullable;
  *   header   magic "FKVS", version u16, reserved u16, applied index i64
  *   record   key length i32 (1..480), key, revision i64, value length i32, value         any number of them
  *   deadline -2 as i32, group time i64                                                  before a record that has a TTL
- *   clock    -3 as i32, group time i64, changed index i64                               first, if group time is in use
+ *   offset   -4 as i32, revision offset i64                                             first, after a repair
+ *   clock    -3 as i32, group time i64, changed index i64                               next, if group time is in use
  *   end      -1 as i32, number of records i64, CRC32C of all bytes before it i32
  * </pre>
  *
- * Release 0.3 refuses a stream with a deadline or a clock. A backup has no clock, so its deadlines are remaining times.
+ * A backup has no clock, so its deadlines are remaining times. Nor has it an offset: its index includes that.
  */
 final class SnapshotFormat {
     private static final int MAGIC = 0x464B5653;
@@ -32,6 +33,7 @@ final class SnapshotFormat {
     private static final int END = -1;
     private static final int DEADLINE = -2;
     private static final int CLOCK = -3;
+    private static final int OFFSET = -4;
 
     /** Limit on the value size that a reader allocates. No log entry is larger. */
     private static final int MAX_VALUE_BYTES = 1 << 20;
@@ -53,7 +55,11 @@ final class SnapshotFormat {
         }
 
         /** Call before the first record. */
-        void writeClock(GroupRecord record) throws IOException {
+        void writeProgress(GroupRecord record) throws IOException {
+            if (record.revisionOffset() != 0) {
+                out.writeInt(OFFSET);
+                out.writeLong(record.revisionOffset());
+            }
             if (record.timeMs() != 0) {
                 out.writeInt(CLOCK);
                 out.writeLong(record.timeMs());
@@ -96,6 +102,7 @@ final class SnapshotFormat {
         private final long appliedIndex;
         private long timeMs;
         private long changedIndex;
+        private long revisionOffset;
         private long count;
 
         Reader(InputStream below) throws IOException, KvStoreException {
@@ -122,7 +129,7 @@ final class SnapshotFormat {
 
         /** Returns the record of the snapshot's state. Call after {@link #next}. */
         GroupRecord record(int generation) {
-            return new GroupRecord(generation, appliedIndex, timeMs, changedIndex);
+            return new GroupRecord(generation, appliedIndex, timeMs, changedIndex, revisionOffset);
         }
 
         /** Returns the next item, or null after verifying the end of the stream. */
@@ -130,6 +137,10 @@ final class SnapshotFormat {
         Item next() throws IOException, KvStoreException {
             try {
                 int keyLength = in.readInt();
+                if (keyLength == OFFSET && count == 0) {
+                    revisionOffset = in.readLong();
+                    keyLength = in.readInt();
+                }
                 if (keyLength == CLOCK && count == 0) {
                     timeMs = in.readLong();
                     changedIndex = in.readLong();

@@ -25,7 +25,7 @@ public class Value implements org.apache.thrift.TBase<Value, Value._Fields>, jav
    */
   public @org.apache.thrift.annotation.Nullable java.nio.ByteBuffer value; // optional
   /**
-   * The log index of the last write; 0 if nothing is stored.
+   * The revision of the last write, which only grows; 0 if nothing is stored.
    */
   public long revision; // required
   /**
@@ -40,7 +40,7 @@ public class Value implements org.apache.thrift.TBase<Value, Value._Fields>, jav
      */
     VALUE((short)1, "value"),
     /**
-     * The log index of the last write; 0 if nothing is stored.
+     * The revision of the last write, which only grows; 0 if nothing is stored.
      */
     REVISION((short)2, "revision"),
     /**
@@ -206,14 +206,14 @@ public class Value implements org.apache.thrift.TBase<Value, Value._Fields>, jav
   }
 
   /**
-   * The log index of the last write; 0 if nothing is stored.
+   * The revision of the last write, which only grows; 0 if nothing is stored.
    */
   public long getRevision() {
     return this.revision;
   }
 
   /**
-   * The log index of the last write; 0 if nothing is stored.
+   * The revision of the last write, which only grows; 0 if nothing is stored.
    */
   public Value setRevision(long revision) {
     this.revision = revision;
