@@ -20,6 +20,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Commands whose first endpoint is a bad node. That node is a stub, and the second endpoint is a real node. */
 @Tag("long")
@@ -101,19 +103,21 @@ class CommandFailoverTest extends NodesTestBase {
                 .contains("in group 0, n9 differs at index 7");
     }
 
-    @Test
-    void backupRestartsAGroupWhoseNodeFailsAfterTheFirstPage() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void backupRestartsIfANodeFailsAfterTheFirstPage(boolean perGroup) {
         nodes.fill(1, 5);
         byte[] page =
                 new KvPage(List.of(new KvPage.Item(new byte[] {'z'}, new KvValue(new byte[1], 1))), true).encode();
-        Queue<byte[]> answers =
-                new ConcurrentLinkedQueue<>(List.of(result("{\"host\":\"n9\",\"id\":1,\"index\":1}"), page));
+        String view = "{\"host\":\"n9\",\"id\":1,\"index\":1}";
+        Queue<byte[]> answers = new ConcurrentLinkedQueue<>(List.of(result(perGroup ? view : "[" + view + "]"), page));
         answer("/readyz", () -> result("null"));
         answer("/raft/members", () -> result("{\"deployment\":\"d\",\"groups\":1,\"hosts\":[]}"));
         answer("/raft/backup", () -> answers.isEmpty() ? new byte[0] : answers.remove());
         String file = directory.resolve("backup").toString();
 
-        assertThat(nodes.succeeds(1, "backup", file, endpoints())).contains("5 keys");
+        assertThat(nodes.succeeds(1, "backup", file, "--per-group=" + perGroup, endpoints()))
+                .contains("5 keys");
 
         assertThat(answers).isEmpty();
         assertThat(nodes.succeeds(1, "verify", file)).contains("intact: 5 keys");

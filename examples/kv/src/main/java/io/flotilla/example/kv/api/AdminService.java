@@ -50,6 +50,12 @@ public interface AdminService {
     CompletableFuture<ConsistencyReport> check(long group);
 
     /**
+     * Captures all groups at one point in time, for which it pauses writes briefly. Returns their views in order. They
+     * expire after a minute in which none is read.
+     */
+    CompletableFuture<List<BackupView>> openBackup();
+
+    /**
      * Captures a state of the group that contains every acknowledged write. The view expires after a minute without a
      * read.
      */

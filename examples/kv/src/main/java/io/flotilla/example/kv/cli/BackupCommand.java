@@ -2,6 +2,8 @@ package io.flotilla.example.kv.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.gson.Gson;
+import com.google.gson.JsonObject;
 import io.flotilla.example.kv.api.AdminService;
 import io.flotilla.example.kv.api.Deployment;
 import io.flotilla.example.kv.store.BackupFile;
@@ -19,25 +21,42 @@ import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import me.tongfei.progressbar.ProgressBar;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
         name = "backup",
-        description =
-                "Write all groups to one file while writes continue. It has every write that was acknowledged before.",
+        description = {
+            "Write all groups to one file, as they are at one point in time. It has every write that was acknowledged before.",
+            "Writes wait while the groups are captured, for at most 2 s, and continue during the download."
+        },
         footerHeading = "%nExample:%n",
         footer = "  flotilla-kv backup /backup/kv.fkvb")
 final class BackupCommand extends ClusterAction {
-    /** The number of download attempts per group. The second attempt finds the new leader. */
-    private static final int ATTEMPTS = 2;
+    private static final int ATTEMPTS = 3;
+    private static final long RETRY_PAUSE_MS = 1_000;
+
+    /** With {@code --per-group}. The second attempt finds the new leader. */
+    private static final int ATTEMPTS_PER_GROUP = 2;
 
     @Parameters(paramLabel = "FILE", description = "Replaced only if the backup succeeds.")
     Path file = Path.of("");
 
+    @Option(
+            names = "--per-group",
+            description = "Capture the groups one after another, without a pause. The backup can then have a write"
+                    + " without an earlier one to another key.")
+    boolean perGroup;
+
     private long keys;
 
+    /** Receives the pages of a group in order. */
+    private interface PageSink {
+        void accept(KvPage page) throws IOException;
+    }
+
     @Override
-    int run() throws IOException {
+    int run() throws IOException, InterruptedException {
         Path target = file.toAbsolutePath();
         Path directory = target.getParent();
         if (directory == null
@@ -51,19 +70,10 @@ final class BackupCommand extends ClusterAction {
         String checksum;
         try {
             try (FileChannel channel = FileChannel.open(partial, StandardOpenOption.WRITE);
-                    FileChannel spool = FileChannel.open(
-                            Files.createTempFile(directory, ".backup-", ".group"),
-                            StandardOpenOption.READ,
-                            StandardOpenOption.WRITE,
-                            StandardOpenOption.DELETE_ON_CLOSE);
                     ProgressBar bar = progressBar("backup", source.groups())) {
-                BackupFile.Writer writer = new BackupFile.Writer(
-                        Channels.newOutputStream(channel), source.deployment(), source.groups(), source.keyTags());
-                for (int group = 0; group < source.groups(); group++) {
-                    copy(group, spool, writer);
-                    bar.step();
-                }
-                checksum = writer.end();
+                checksum = perGroup
+                        ? writeEachGroup(source, channel, directory, bar)
+                        : writeWithRetry(source, channel, bar);
                 channel.force(true);
             }
             Files.move(partial, target, StandardCopyOption.ATOMIC_MOVE);
@@ -88,20 +98,78 @@ final class BackupCommand extends ClusterAction {
         return 0;
     }
 
-    /**
-     * Copies one group into the backup through the spool file, so that the download can restart if the source node
-     * fails.
-     */
-    private void copy(int group, FileChannel spool, BackupFile.Writer writer) throws IOException {
-        writer.beginGroup(downloadWithRetry(group, spool));
-        DataInputStream in = new DataInputStream(Channels.newInputStream(spool.position(0)));
-        for (boolean more = true; more; ) {
-            KvPage page = KvPage.decode(in.readNBytes(in.readInt()));
-            writer.write(page);
-            keys += page.items().size();
-            more = page.more();
+    /** Returns the checksum. A node that fails during the download takes its part with it, so all is repeated. */
+    private String writeWithRetry(Deployment source, FileChannel channel, ProgressBar bar)
+            throws IOException, InterruptedException {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return writeOnePointInTime(begin(source, channel), bar);
+            } catch (CommandFailure e) {
+                if (e.exitCode == CommandFailure.DENIED) {
+                    throw e;
+                }
+                if (attempt == ATTEMPTS) {
+                    // A node of release 0.12 takes the request for one that lacks its group.
+                    String cause =
+                            e.exitCode == CommandFailure.USAGE ? "the node runs an older release" : e.getMessage();
+                    throw new CommandFailure(
+                            CommandFailure.UNAVAILABLE,
+                            ATTEMPTS + " attempts to back up one point in time failed, so " + file + " is unchanged: "
+                                    + cause + ". With --per-group, a backup needs no pause, but is consistent only"
+                                    + " within each group");
+                }
+            }
+            Thread.sleep(RETRY_PAUSE_MS);
         }
-        writer.endGroup();
+    }
+
+    private String writeOnePointInTime(BackupFile.Writer writer, ProgressBar bar) throws IOException {
+        // Only one endpoint, because each request pauses the writes.
+        JsonObject answer = Endpoints.envelope(cluster.send("POST", "/raft/backup", new byte[0], 1));
+        bar.stepTo(0);
+        for (AdminService.BackupView view :
+                new Gson().fromJson(answer.get("result"), AdminService.BackupView[].class)) {
+            writer.beginGroup(view.index());
+            download(view, page -> write(page, writer));
+            writer.endGroup();
+            bar.step();
+        }
+        return writer.end();
+    }
+
+    private BackupFile.Writer begin(Deployment source, FileChannel channel) throws IOException {
+        keys = 0;
+        return new BackupFile.Writer(
+                Channels.newOutputStream(channel.truncate(0)), source.deployment(), source.groups(), source.keyTags());
+    }
+
+    private void write(KvPage page, BackupFile.Writer writer) throws IOException {
+        writer.write(page);
+        keys += page.items().size();
+    }
+
+    /** Each group passes through a spool file, so that its download can restart if the source node fails. */
+    private String writeEachGroup(Deployment source, FileChannel channel, Path directory, ProgressBar bar)
+            throws IOException {
+        BackupFile.Writer writer = begin(source, channel);
+        try (FileChannel spool = FileChannel.open(
+                Files.createTempFile(directory, ".backup-", ".group"),
+                StandardOpenOption.READ,
+                StandardOpenOption.WRITE,
+                StandardOpenOption.DELETE_ON_CLOSE)) {
+            for (int group = 0; group < source.groups(); group++) {
+                writer.beginGroup(downloadWithRetry(group, spool));
+                DataInputStream in = new DataInputStream(Channels.newInputStream(spool.position(0)));
+                for (boolean more = true; more; ) {
+                    KvPage page = KvPage.decode(in.readNBytes(in.readInt()));
+                    write(page, writer);
+                    more = page.more();
+                }
+                writer.endGroup();
+                bar.step();
+            }
+        }
+        return writer.end();
     }
 
     private long downloadWithRetry(int group, FileChannel spool) throws IOException {
@@ -112,7 +180,7 @@ final class BackupCommand extends ClusterAction {
                 if (e.exitCode == CommandFailure.DENIED) {
                     throw e;
                 }
-                if (attempt == ATTEMPTS) {
+                if (attempt == ATTEMPTS_PER_GROUP) {
                     throw new CommandFailure(
                             CommandFailure.UNAVAILABLE,
                             "group " + group + " cannot be read, so " + file + " is unchanged: " + e.getMessage());
@@ -129,6 +197,15 @@ final class BackupCommand extends ClusterAction {
         AdminService.BackupView view =
                 cluster.result("POST", Endpoints.target("/raft/backup", "group", group), AdminService.BackupView.class);
         DataOutputStream out = new DataOutputStream(Channels.newOutputStream(spool.truncate(0)));
+        download(view, page -> {
+            byte[] bytes = page.encode();
+            out.writeInt(bytes.length);
+            out.write(bytes);
+        });
+        return view.index();
+    }
+
+    private void download(AdminService.BackupView view, PageSink pages) throws IOException {
         for (String after = ""; after != null; ) {
             // Try only one endpoint: the others would forward the request to the same node.
             byte[] bytes = cluster.send(
@@ -137,11 +214,9 @@ final class BackupCommand extends ClusterAction {
                             new byte[0],
                             1)
                     .body();
-            out.writeInt(bytes.length);
-            out.write(bytes);
             KvPage page = KvPage.decode(bytes);
+            pages.accept(page);
             after = page.more() ? new String(page.lastKey(), UTF_8) : null;
         }
-        return view.index();
     }
 }

@@ -31,6 +31,7 @@ public final class ClusterAdmin implements AdminService {
     private final NodeHost host;
     private final ClusterConfig config;
     private final BackupViews backups;
+    private final BackupCut cut;
     private final KvMetrics metrics;
     private final Executor executor;
     private final SeedRecord seed;
@@ -44,6 +45,7 @@ public final class ClusterAdmin implements AdminService {
             NodeHost host,
             ClusterConfig config,
             BackupViews backups,
+            BackupCut cut,
             KvMetrics metrics,
             Executor executor)
             throws IOException {
@@ -51,6 +53,7 @@ public final class ClusterAdmin implements AdminService {
         this.host = host;
         this.config = config;
         this.backups = backups;
+        this.cut = cut;
         this.metrics = metrics;
         this.executor = executor;
         this.seed = SeedRecord.read(settings.dataDir());
@@ -121,6 +124,11 @@ public final class ClusterAdmin implements AdminService {
         return QuorumWatch.run(
                 () -> host.groups().findLeader(id, NodeCalls.TIMEOUT),
                 () -> host.groups().checkConsistency(id, CHECK_TIMEOUT));
+    }
+
+    @Override
+    public CompletableFuture<List<BackupView>> openBackup() {
+        return cut.take();
     }
 
     @Override

@@ -58,6 +58,19 @@ public final class NodeCalls {
     static final NodeCall<PageRequest, byte[]> READ_BACKUP =
             new NodeCall<>("kv.backup.read", new Codec<>(PageRequest::encode, PageRequest::decode), Codec.BYTES);
 
+    /** Request: a backup's id. Keeps the node's part of it from expiring. */
+    static final NodeCall<Long, Empty> KEEP_BACKUP = new NodeCall<>("kv.backup.keep", Codec.LONG, Codec.EMPTY);
+
+    // The steps of a BackupCut, in order. Each but the first names the backup's id.
+    static final NodeCall<Empty, BackupCut.Leaders> CUT_SURVEY =
+            new NodeCall<>("kv.cut.survey", Codec.EMPTY, Codec.json(BackupCut.Leaders.class));
+    static final NodeCall<Long, Empty> CUT_PAUSE = new NodeCall<>("kv.cut.pause", Codec.LONG, Codec.EMPTY);
+    static final NodeCall<BackupCut.Part, BackupView[]> CUT_OPEN =
+            new NodeCall<>("kv.cut.open", Codec.json(BackupCut.Part.class), Codec.json(BackupView[].class));
+    static final NodeCall<Long, Empty> CUT_VERIFY = new NodeCall<>("kv.cut.verify", Codec.LONG, Codec.EMPTY);
+    static final NodeCall<BackupCut.End, Empty> CUT_END =
+            new NodeCall<>("kv.cut.end", Codec.json(BackupCut.End.class), Codec.EMPTY);
+
     /**
      * Reads a replica's history; see {@link ClusterChanges}. The response is empty if the replica lacks the changes.
      */

@@ -70,14 +70,7 @@ final class AdminRoutes {
                 new Route("POST", "/raft/transfer", Role.ADMIN, this::transfer),
                 new Route("POST", "/raft/check", Role.ADMIN, this::check),
                 new Route("GET", "/raft/backup", Role.ADMIN, this::readBackup),
-                new Route(
-                        "POST",
-                        "/raft/backup",
-                        Role.ADMIN,
-                        request -> service.admin()
-                                .openBackup(
-                                        request.parameters().allowOnly("group").number("group"))
-                                .thenApply(Response::ok)),
+                new Route("POST", "/raft/backup", Role.ADMIN, this::openBackup),
                 new Route(
                         "GET",
                         "/metrics",
@@ -166,6 +159,13 @@ final class AdminRoutes {
             List<String> divergent,
             Map<String, String> hashes,
             Map<String, String> failures) {}
+
+    private CompletableFuture<Response> openBackup(Request request) throws BadRequestException {
+        Parameters parameters = request.parameters().allowOnly("group");
+        return parameters.isEmpty()
+                ? service.admin().openBackup().thenApply(Response::ok)
+                : service.admin().openBackup(parameters.number("group")).thenApply(Response::ok);
+    }
 
     private CompletableFuture<Response> readBackup(Request request) throws BadRequestException {
         Parameters parameters = request.parameters().allowOnly("host", "id", "after");

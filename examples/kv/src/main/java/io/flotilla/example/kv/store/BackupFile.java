@@ -41,6 +41,11 @@ public final class BackupFile implements AutoCloseable {
     public record Summary(
             String deployment, int groups, long keys, long highestIndex, String checksum, boolean keyTags) {}
 
+    /** Receives keys with their values. */
+    public interface ItemSink {
+        void add(KvPage.Item item) throws IOException;
+    }
+
     /** Reads the header from a stream, which {@link #close} closes. */
     public BackupFile(InputStream source) throws IOException, KvStoreException {
         file = new BufferedInputStream(source, BUFFER_BYTES);
@@ -73,7 +78,7 @@ public final class BackupFile implements AutoCloseable {
     }
 
     /** Adds the keys of all groups to {@code target}. */
-    public void copyAll(Regrouping target) throws IOException, KvStoreException {
+    public void copyAll(ItemSink target) throws IOException, KvStoreException {
         for (int group = 0; group < groups; group++) {
             SnapshotFormat.Reader reader = new SnapshotFormat.Reader(in);
             for (SnapshotFormat.Item item = reader.next(); item != null; item = reader.next()) {

@@ -4,6 +4,14 @@ import static java.util.Objects.requireNonNull;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.locks.ReentrantLock;
 import org.agrona.CloseHelper;
 import org.jspecify.annotations.Nullable;
@@ -11,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The state of a group that a client downloads at its own pace. An open {@link KvView} keeps LMDB from reusing any
- * page, so the state file grows with every write. This class copies the view to a temporary file and closes it. Thread
+ * The state of groups that a client downloads at its own pace. An open {@link KvView} keeps LMDB from reusing any page,
+ * so the state file grows with every write. This class copies the views to one temporary file and closes them. Thread
  * safe. Its methods may wait for the disk.
  */
 public final class BackupSource implements AutoCloseable {
@@ -24,20 +32,34 @@ public final class BackupSource implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(BackupSource.class);
 
-    private final KvView view;
+    private final KvStore store;
     private final Path directory;
     private final long initialFileBytes;
+    private final Map<Long, Captured> captured = new TreeMap<>();
 
     /** Guards the fields below. It is fair, so that a read waits for one page of the copy at most. */
     private final ReentrantLock lock = new ReentrantLock(true);
 
+    /** By group; empty once they are closed. */
+    private final NavigableMap<Long, KvView> views;
+
+    /** The groups that the client has not finished, and those of them that are not in the copy yet. */
+    private final Set<Long> unread;
+
+    private final NavigableSet<Long> uncopied;
+
     /** Null before the copy begins, and after it has failed. */
     private @Nullable PageFile copy;
 
+    /** Within the first of {@link #uncopied}. */
     private byte[] lastCopiedKey = {};
+
     private String copyFailure = "";
     private String abortReason = "";
     private State state = State.COPYING;
+
+    /** The log index of a group's state, and a bound on its revisions. */
+    public record Captured(long appliedIndex, long highestRevision) {}
 
     private enum State {
         COPYING,
@@ -47,25 +69,56 @@ public final class BackupSource implements AutoCloseable {
         CLOSED
     }
 
-    /** Takes ownership of {@code view}. The temporary file goes into {@code directory}. */
-    public BackupSource(KvView view, Path directory) throws KvStoreException {
-        this.view = view;
+    /**
+     * Captures the current state of groups. The temporary file goes into {@code directory}.
+     *
+     * @param nowMs see {@link KvStore#freezeAll}
+     */
+    public BackupSource(KvStore store, Map<Long, Long> nowMs, Path directory) throws KvStoreException {
+        this.store = store;
         this.directory = directory;
-        this.initialFileBytes = view.storeFileBytes();
+        this.initialFileBytes = store.usage().fileBytes();
+        this.views = store.freezeAll(nowMs);
+        this.unread = new HashSet<>(views.keySet());
+        this.uncopied = new TreeSet<>(views.keySet());
+        views.forEach((group, view) -> captured.put(group, new Captured(view.appliedIndex(), view.highestRevision())));
+    }
+
+    /** Returns what was captured, by group. */
+    public Map<Long, Captured> captured() {
+        return Collections.unmodifiableMap(captured);
     }
 
     /** Returns the next items after a key, or the first items if it is empty. */
-    public KvPage read(byte[] after) throws KvStoreException {
+    public KvPage read(long group, byte[] after) throws KvStoreException {
         lock.lock();
         try {
+            if (!unread.contains(group)) {
+                throw new KvStoreException("the backup has no group " + group + " left to read; start it again");
+            }
             return switch (state) {
-                case COPYING, COPY_FAILED -> scan(after);
-                case COPIED -> readCopy(after);
+                case COPYING, COPY_FAILED -> scan(group, after);
+                case COPIED -> readCopy(group, after);
                 case ABORTED ->
                     throw new KvStoreException("the backup was ended because " + abortReason
                             + "; free disk space or pause writes, and start it again");
                 case CLOSED -> throw new KvStoreException("the backup has finished or expired; start it again");
             };
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Notes that the client has all of a group, which then needs no copy. Returns whether that was the last one. */
+    public boolean finish(long group) {
+        lock.lock();
+        try {
+            if (!uncopied.isEmpty() && uncopied.first() == group) {
+                lastCopiedKey = new byte[0];
+            }
+            uncopied.remove(group);
+            unread.remove(group);
+            return unread.isEmpty();
         } finally {
             lock.unlock();
         }
@@ -79,22 +132,19 @@ public final class BackupSource implements AutoCloseable {
                 return false;
             }
             try {
-                if (copy == null) {
-                    copy = new PageFile(directory);
+                if (!uncopied.isEmpty()) {
+                    copyPageOf(uncopied.first());
                 }
-                KvPage page = scan(lastCopiedKey);
-                copy.append(lastCopiedKey, page);
-                if (page.more()) {
-                    lastCopiedKey = page.lastKey();
+                if (!uncopied.isEmpty()) {
                     return true;
                 }
                 state = State.COPIED;
-                view.close();
+                closeViews();
             } catch (IOException | KvStoreException | RuntimeException | OutOfMemoryError e) {
                 state = State.COPY_FAILED;
-                copyFailure = ", and the group could not be copied: " + e;
+                copyFailure = ", and the groups could not be copied: " + e;
                 LOG.warn(
-                        "a backup reads the state file directly, because its group could not be copied: {}",
+                        "a backup reads the state file directly, because its groups could not be copied: {}",
                         e.toString());
                 deleteCopy();
             }
@@ -108,8 +158,9 @@ public final class BackupSource implements AutoCloseable {
     public void limitGrowth() throws KvStoreException {
         lock.lock();
         try {
-            long growth =
-                    state == State.COPYING || state == State.COPY_FAILED ? view.storeFileBytes() - initialFileBytes : 0;
+            long growth = state == State.COPYING || state == State.COPY_FAILED
+                    ? store.usage().fileBytes() - initialFileBytes
+                    : 0;
             long freeBytes = directory.toFile().getUsableSpace();
             if (state == State.COPY_FAILED && growth > MAX_GROWTH_BYTES) {
                 abort("the state file grew by more than " + MAX_GROWTH_BYTES + " bytes");
@@ -127,7 +178,7 @@ public final class BackupSource implements AutoCloseable {
         lock.lock();
         try {
             state = State.CLOSED;
-            view.close();
+            closeViews();
             deleteCopy();
         } finally {
             lock.unlock();
@@ -138,17 +189,34 @@ public final class BackupSource implements AutoCloseable {
         state = State.ABORTED;
         abortReason = reason + copyFailure;
         LOG.warn("a backup was ended because {}", abortReason);
-        view.close();
+        closeViews();
         deleteCopy();
     }
 
-    private KvPage scan(byte[] after) throws KvStoreException {
-        return view.scan(KvQuery.Scan.of(new byte[0], after, Integer.MAX_VALUE));
+    private void copyPageOf(long group) throws IOException, KvStoreException {
+        if (copy == null) {
+            copy = new PageFile(directory);
+        }
+        KvPage page = scan(group, lastCopiedKey);
+        copy.append(group, lastCopiedKey, page);
+        lastCopiedKey = page.more() ? page.lastKey() : new byte[0];
+        if (!page.more()) {
+            uncopied.remove(group);
+        }
     }
 
-    private KvPage readCopy(byte[] after) throws KvStoreException {
+    private void closeViews() {
+        views.values().forEach(KvView::close);
+        views.clear();
+    }
+
+    private KvPage scan(long group, byte[] after) throws KvStoreException {
+        return requireNonNull(views.get(group)).scan(KvQuery.Scan.of(new byte[0], after, Integer.MAX_VALUE));
+    }
+
+    private KvPage readCopy(long group, byte[] after) throws KvStoreException {
         try {
-            return requireNonNull(copy).read(after);
+            return requireNonNull(copy).read(group, after);
         } catch (IOException e) {
             throw new KvStoreException(
                     "the backup's temporary file in " + directory + " cannot be read: " + e

@@ -63,6 +63,10 @@ final class CommandRun {
         return timeMs;
     }
 
+    boolean hasChangedKeys() {
+        return !changes.isEmpty();
+    }
+
     /** Deletes a bounded number of expired keys. */
     void expire(Command timer) throws KvStoreException {
         index = timer.index();

@@ -117,8 +117,14 @@ public sealed interface KvQuery {
         }
     }
 
-    /** Captures the group's current state. The result is a {@link KvView} that the caller must close. */
-    record Freeze() implements KvQuery {}
+    /** Reads a {@link Progress} from the local replica. */
+    record ReadProgress() implements KvQuery {}
+
+    /**
+     * @param writtenIndex no command after this log index has changed a client's key. An expiry is no command
+     * @param nowMs the estimated group time
+     */
+    record Progress(long writtenIndex, long nowMs) {}
 
     /** Reads an encoded query, and throws an unchecked exception for anything else. */
     static KvQuery decode(byte[] bytes) {

@@ -38,6 +38,7 @@ public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot>, Tim
 
     private final Deadlines deadlines;
     private volatile Timestamp last = new Timestamp(0, System.nanoTime());
+    private volatile long writtenIndex;
     private volatile boolean closed;
     private boolean hasRequestedTime;
 
@@ -59,6 +60,7 @@ public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot>, Tim
     private void load() throws KvStoreException {
         GroupRecord record = store.latestRecord(groupId);
         last = new Timestamp(record.timeMs(), System.nanoTime());
+        writtenIndex = record.appliedIndex();
         deadlines.load();
         store.history().ofReplica(groupId).reset(record.changedIndex(), record.appliedIndex());
         hasRequestedTime = false;
@@ -76,7 +78,11 @@ public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot>, Tim
     @Override
     public void update(CommandBatch batch) throws KvStoreException {
         synchronized (updating) {
-            last = new Timestamp(new CommandRun(store, groupId, deadlines).apply(batch), System.nanoTime());
+            CommandRun run = new CommandRun(store, groupId, deadlines);
+            last = new Timestamp(run.apply(batch), System.nanoTime());
+            if (run.hasChangedKeys()) {
+                writtenIndex = batch.lastIndex();
+            }
             requestTimeOnce();
         }
     }
@@ -131,7 +137,9 @@ public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot>, Tim
         boolean oneKey = query instanceof KvQuery.Get
                 || query instanceof KvQuery.SmallGet
                 || (query instanceof byte[] bytes && bytes.length > 0 && (bytes[0] == 'G' || bytes[0] == 'g'));
-        return oneKey ? store.lookupMayBlock() : !(query instanceof KvQuery.Applied);
+        return oneKey
+                ? store.lookupMayBlock()
+                : !(query instanceof KvQuery.Applied || query instanceof KvQuery.ReadProgress);
     }
 
     @Override
@@ -183,7 +191,7 @@ public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot>, Tim
                 }
             }
         }
-        return known instanceof KvQuery.Freeze ? freeze() : position();
+        return known instanceof KvQuery.ReadProgress ? new KvQuery.Progress(writtenIndex, nowMs()) : position();
     }
 
     private long position() {

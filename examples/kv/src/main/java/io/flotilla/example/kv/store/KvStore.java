@@ -1,5 +1,7 @@
 package io.flotilla.example.kv.store;
 
+import static java.util.Objects.requireNonNull;
+
 import io.flotilla.logdb.LmdbCompaction;
 import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.StorageFullException;
@@ -9,7 +11,6 @@ import java.io.OutputStream;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -62,7 +63,7 @@ public final class KvStore implements AutoCloseable {
      */
     private volatile Layers layers = new Layers(new PendingLayer(), null);
 
-    /** Read lock: adding a whole batch to the active layer. Write lock: replacing that layer. */
+    /** Read lock: adding a whole batch to the active layer. Write lock: replacing or capturing that layer. */
     private final ReentrantReadWriteLock rotating = new ReentrantReadWriteLock();
 
     /** Held while a layer is written. */
@@ -82,7 +83,14 @@ public final class KvStore implements AutoCloseable {
 
     private volatile boolean closed;
 
-    private record Layers(PendingLayer active, @Nullable PendingLayer writing) {}
+    private record Layers(PendingLayer active, @Nullable PendingLayer writing) {
+        /** Returns a group's writes, newest first. Only the active layer can still change, and needs a capture. */
+        List<NavigableMap<DataKey, KvValue>> writesOf(
+                long groupId, int generation, UnaryOperator<NavigableMap<DataKey, KvValue>> capture) {
+            NavigableMap<DataKey, KvValue> newest = capture.apply(active.writesOf(groupId, generation));
+            return writing == null ? List.of(newest) : List.of(newest, writing.writesOf(groupId, generation));
+        }
+    }
 
     private KvStore(KvEnvironment environment) {
         this.environment = environment;
@@ -267,12 +275,7 @@ public final class KvStore implements AutoCloseable {
         while (true) {
             int generation = getOrCreateRecord(groupId).generation();
             // The layers are read first, so any layer that was flushed before is visible in the transaction.
-            List<NavigableMap<DataKey, KvValue>> pending = new ArrayList<>();
-            Layers now = layers;
-            pending.add(capture.apply(now.active().writesOf(groupId, generation)));
-            if (now.writing() != null) {
-                pending.add(now.writing().writesOf(groupId, generation));
-            }
+            List<NavigableMap<DataKey, KvValue>> pending = layers.writesOf(groupId, generation, capture);
             KvView view = new KvView(
                     this,
                     whileOpen(KvEnvironment::beginRead),
@@ -285,6 +288,37 @@ public final class KvStore implements AutoCloseable {
             }
             view.close();
         }
+    }
+
+    /**
+     * Returns views of several groups, while updates may run. They share one read transaction, because LMDB has few. So
+     * one thread at a time may use them, and closing one ends all.
+     *
+     * @param nowMs by group, the group time from which remaining TTLs are counted; not empty
+     */
+    public NavigableMap<Long, KvView> freezeAll(Map<Long, Long> nowMs) throws KvStoreException {
+        NavigableMap<Long, KvView> views = new TreeMap<>();
+        Map<Long, GroupRecord> records = new TreeMap<>();
+        Txn<DirectBuffer> txn;
+        rotating.writeLock().lock();
+        try {
+            Layers now = layers;
+            nowMs.keySet().forEach(groupId -> records.put(groupId, latestRecord(groupId)));
+            txn = whileOpen(KvEnvironment::beginRead);
+            records.forEach((groupId, record) -> {
+                var pending = now.writesOf(groupId, record.generation(), TreeMap::new);
+                views.put(groupId, new KvView(this, txn, groupId, record, requireNonNull(nowMs.get(groupId)), pending));
+            });
+        } finally {
+            rotating.writeLock().unlock();
+        }
+        if (records.entrySet().stream()
+                .allMatch(each -> getOrCreateRecord(each.getKey()).generation()
+                        == each.getValue().generation())) {
+            return views;
+        }
+        release(txn::close); // a snapshot has replaced a group meanwhile
+        return freezeAll(nowMs);
     }
 
     /** The size of the store's file, and the part of it that is in use, in bytes. */

@@ -58,13 +58,8 @@ public final class KvView implements AutoCloseable {
     }
 
     /** Returns a revision that no write up to this state has exceeded. */
-    public long highestRevision() {
+    long highestRevision() {
         return record.appliedIndex() + record.revisionOffset();
-    }
-
-    /** Returns the current size of the state file of all groups. */
-    long storeFileBytes() throws KvStoreException {
-        return store.usage().fileBytes();
     }
 
     /**

@@ -3,6 +3,7 @@ package io.flotilla.example.kv.store;
 import static java.util.Objects.requireNonNull;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -13,7 +14,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
-/** Consecutive pages of a scan, in a temporary file that does not outlive the process. Used by one thread at a time. */
+/** The pages of whole groups, in a temporary file that does not outlive the process. Used by one thread at a time. */
 final class PageFile implements AutoCloseable {
     /** The free space that the file leaves to the Raft log and the state. */
     private static final long RESERVED_BYTES = 256L << 20;
@@ -21,7 +22,7 @@ final class PageFile implements AutoCloseable {
     private final Path directory;
     private final FileChannel file;
 
-    /** The pages, by the key after which each begins. */
+    /** The pages, by their group and the key after which each begins. */
     private final NavigableMap<byte[], Location> pages = new TreeMap<>(Arrays::compareUnsigned);
 
     private record Location(long offset, int length, long checksum) {}
@@ -37,7 +38,7 @@ final class PageFile implements AutoCloseable {
     }
 
     /** Appends the page that follows the key {@code after}, which is empty for the first page. */
-    void append(byte[] after, KvPage page) throws IOException {
+    void append(long group, byte[] after, KvPage page) throws IOException {
         long freeBytes = directory.toFile().getUsableSpace();
         if (freeBytes < RESERVED_BYTES) {
             throw new IOException(
@@ -46,12 +47,12 @@ final class PageFile implements AutoCloseable {
         byte[] bytes = page.encode();
         long offset = file.size();
         Channels.newOutputStream(file.position(offset)).write(bytes);
-        pages.put(after, new Location(offset, bytes.length, checksum(bytes)));
+        pages.put(pageKey(group, after), new Location(offset, bytes.length, checksum(bytes)));
     }
 
-    /** Returns the items that follow a key, up to the end of their page. All pages must have been appended. */
-    KvPage read(byte[] after) throws IOException {
-        Location at = requireNonNull(pages.floorEntry(after)).getValue();
+    /** Returns the items that follow a key, up to the end of their page. The whole group must have been appended. */
+    KvPage read(long group, byte[] after) throws IOException {
+        Location at = requireNonNull(pages.floorEntry(pageKey(group, after))).getValue();
         byte[] bytes = new byte[at.length];
         int length = Channels.newInputStream(file.position(at.offset)).readNBytes(bytes, 0, bytes.length);
         if (length != at.length || checksum(bytes) != at.checksum) {
@@ -69,6 +70,13 @@ final class PageFile implements AutoCloseable {
     @Override
     public void close() throws IOException {
         file.close();
+    }
+
+    private static byte[] pageKey(long group, byte[] after) {
+        return ByteBuffer.allocate(Long.BYTES + after.length)
+                .putLong(group)
+                .put(after)
+                .array();
     }
 
     private static long checksum(byte[] bytes) {

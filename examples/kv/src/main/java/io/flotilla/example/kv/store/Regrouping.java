@@ -22,7 +22,7 @@ import java.util.zip.CRC32C;
  * Sorts the keys of a backup into new groups, in one pass and in bounded memory. Pages of keys are written to a
  * temporary file, each with the offset of its group's previous page and a checksum. Not thread safe.
  */
-public final class Regrouping implements AutoCloseable {
+public final class Regrouping implements BackupFile.ItemSink, AutoCloseable {
     private static final int BUFFER_BYTES = 16 << 20;
     private static final int ITEM_OVERHEAD_BYTES = 100;
     private static final long NO_PAGE = -1;
@@ -44,7 +44,8 @@ public final class Regrouping implements AutoCloseable {
         this.groupOf = groupOf;
     }
 
-    void add(KvPage.Item item) throws IOException {
+    @Override
+    public void add(KvPage.Item item) throws IOException {
         buffered.computeIfAbsent(groupOf.applyAsLong(item.key()), group -> new ArrayList<>())
                 .add(item);
         bufferedBytes += item.bytes() + ITEM_OVERHEAD_BYTES;

@@ -69,8 +69,8 @@ class PlacedMembersTest {
                 List.of("--host.id=h1", "--data.dir=" + directory, "--members=h1=127.0.0.1:7001", "--groups=1"));
         AddressBook book = new AddressBook(host, Map.of("h1", "h1:1", "h2", "h2:1"));
         MemberChanges changes = new MemberChanges(host, "h1", 1, book, Runnable::run);
-        ClusterConfig config =
-                new ClusterConfig(settings, host, changes, new SessionWriter(host, TIMEOUT), Runnable::run);
+        ClusterConfig config = new ClusterConfig(
+                settings, host, changes, new SessionWriter(host, new WritePause(TIMEOUT), TIMEOUT), Runnable::run);
         return new PlacedMembers(host, config, book, Runnable::run);
     }
 

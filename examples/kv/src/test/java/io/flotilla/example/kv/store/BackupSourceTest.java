@@ -1,5 +1,6 @@
 package io.flotilla.example.kv.store;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,6 +10,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,11 +40,48 @@ class BackupSourceTest {
     }
 
     @Test
+    void moreGroupsThanLmdbHasReadersShareOneStateAndOneCopy() throws Exception {
+        int groups = 2 * KvEnvironment.MAX_READERS;
+        try (KvStore store = KvStore.open(directory, "test")) {
+            Map<Long, Long> nowMs = new TreeMap<>();
+            for (long group = 0; group < groups; group++) {
+                putNumber(store, group, group);
+                nowMs.put(group, 0L);
+                if (group == groups / 2) {
+                    store.flush();
+                }
+            }
+            try (BackupSource source = new BackupSource(store, nowMs, directory)) {
+                for (long group = 0; group < groups; group++) {
+                    putNumber(store, group, -1);
+                }
+                store.flush();
+                for (long group = 0; group < groups; group++) {
+                    assertThat(source.read(group, new byte[0]).items())
+                            .singleElement()
+                            .returns(
+                                    Long.toString(group),
+                                    item -> new String(item.value().value(), UTF_8));
+                    assertThat(source.finish(group)).isEqualTo(group == groups - 1);
+                    source.copyNextPage();
+                    source.copyNextPage(); // overtakes the reads
+                }
+            }
+        }
+    }
+
+    private static void putNumber(KvStore store, long group, long number) throws KvStoreException {
+        byte[] put = KvCommand.put(new byte[] {1}, Long.toString(number).getBytes(UTF_8))
+                .encode();
+        new KvStateMachine(store, group).update(new CommandList(store.appliedIndex(group) + 1, List.of(put)));
+    }
+
+    @Test
     void emptyGroupHasOneEmptyPage() throws Exception {
         try (KvStore store = KvStore.open(directory, "test");
-                BackupSource source = new BackupSource(store.freeze(1), directory)) {
+                BackupSource source = new BackupSource(store, Map.of(1L, 0L), directory)) {
             assertThat(source.copyNextPage()).isFalse();
-            assertThat(source.read(new byte[0])).isEqualTo(new KvPage(List.of(), false));
+            assertThat(source.read(1, new byte[0])).isEqualTo(new KvPage(List.of(), false));
         }
     }
 
@@ -73,7 +113,7 @@ class BackupSourceTest {
                 source.limitGrowth();
             }
             assertThat(store.usage().fileBytes()).isLessThan(BackupSource.MAX_GROWTH_BYTES + 4L * KEYS * VALUE_BYTES);
-            assertThatThrownBy(() -> source.read(new byte[0]))
+            assertThatThrownBy(() -> source.read(1, new byte[0]))
                     .isInstanceOf(KvStoreException.class)
                     .hasMessageContainingAll("must stay free", "start it again");
         }
@@ -93,13 +133,13 @@ class BackupSourceTest {
             long freeBytes = disk.path().toFile().getUsableSpace();
             source.limitGrowth();
             assertThat(disk.path().toFile().getUsableSpace()).isGreaterThan(freeBytes);
-            assertThatThrownBy(() -> source.read(new byte[0])).hasMessageContaining("of the disk are free");
+            assertThatThrownBy(() -> source.read(1, new byte[0])).hasMessageContaining("of the disk are free");
         }
     }
 
     private static BackupSource fillAndCapture(KvStore store, Path directory) throws KvStoreException {
         overwrite(store);
-        return new BackupSource(store.freeze(1), directory);
+        return new BackupSource(store, Map.of(1L, 0L), directory);
     }
 
     private static void overwrite(KvStore store) throws KvStoreException {
@@ -114,10 +154,10 @@ class BackupSourceTest {
     /** Downloads from every key on. In the original state, each key's revision is its number. */
     private static void assertOriginalState(BackupSource source) throws KvStoreException {
         for (int after = 0; after <= KEYS; after++) {
-            KvPage page = source.read(after == 0 ? new byte[0] : new byte[] {(byte) after});
+            KvPage page = source.read(1, after == 0 ? new byte[0] : new byte[] {(byte) after});
             List<KvPage.Item> items = new ArrayList<>(page.items());
             while (page.more()) {
-                page = source.read(page.lastKey());
+                page = source.read(1, page.lastKey());
                 items.addAll(page.items());
             }
             assertThat(items).hasSize(KEYS - after);

@@ -2,6 +2,7 @@ package io.flotilla.example.kv;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
@@ -100,6 +101,29 @@ class NodeCallFormatsTest {
         String trailer = "0000" + i64(0) + "00000014" + i64(-1) + "00000000" + aboutOneDayMs;
         assertThat(call("kv.backup.read", i64(view.get("id").getAsLong()) + "61"))
                 .matches("02" + KEY_B + i64(revision) + VALUE_2 + trailer);
+    }
+
+    @Test
+    void cutIsVerifiedOnlyWhileNoKeyHasBeenWritten() throws Exception {
+        long backup = 1 << 20;
+        long revision = put("a", "1");
+        assertThat(json(call("kv.cut.survey", ""))).hasToString("{\"byGroup\":{\"0\":\"n1\"}}");
+        assertThat(call("kv.cut.pause", i64(backup))).isEmpty();
+        assertThat(json(call("kv.cut.open", hex("{\"backup\":" + backup + ",\"groups\":[0]}"))))
+                .hasToString("[{\"host\":\"n1\",\"id\":" + backup + ",\"index\":" + revision + "}]");
+        assertThat(call("kv.cut.verify", i64(backup))).isEmpty();
+        assertThat(call("kv.backup.keep", i64(backup))).isEmpty();
+
+        put("b", "2"); // waits until the pause ends by itself
+
+        assertThatThrownBy(() -> call("kv.cut.verify", i64(backup))).hasMessageContaining("group 0 was written");
+        assertThat(call("kv.cut.end", hex("{\"backup\":" + backup + ",\"isValid\":false}")))
+                .isEmpty();
+        assertThatThrownBy(() -> call("kv.backup.read", i64(backup))).hasMessageContaining("has expired");
+    }
+
+    private static String hex(String text) {
+        return HEX.formatHex(text.getBytes(UTF_8));
     }
 
     @Test
