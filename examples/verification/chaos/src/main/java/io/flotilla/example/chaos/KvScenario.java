@@ -3,6 +3,7 @@ package io.flotilla.example.chaos;
 import io.flotilla.example.chaos.coordination.Coordination;
 import io.flotilla.example.chaos.fault.Fault;
 import io.flotilla.example.chaos.fault.Faults;
+import io.flotilla.example.chaos.operator.BackupChain;
 import io.flotilla.example.chaos.operator.DuringOperation;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -15,6 +16,7 @@ final class KvScenario implements Scenario {
     private final Console console;
     private final Deployment deployment;
     private final ServiceWatch watch;
+    private final BackupChain backups;
     private @Nullable Coordination coordination;
 
     /** Allocates ports and mounts the small disk. It starts no node. */
@@ -29,6 +31,7 @@ final class KvScenario implements Scenario {
                 options.coordination(),
                 options.infrastructure);
         this.watch = new ServiceWatch(deployment);
+        this.backups = new BackupChain(deployment);
     }
 
     @Override
@@ -48,12 +51,16 @@ final class KvScenario implements Scenario {
         if (options.operator()) {
             watch.start();
         }
+        backups.start();
         return new Nemesis<>(deployment, faults(), 0, options.seed, console::print);
     }
 
     @Override
     public void finish(Verdict verdict) throws InterruptedException {
         watch.finish(verdict);
+        backups.finish().forEach(verdict::addFailure);
+        verdict.put("backups", backups.checked());
+        console.print(backups.checked() + " backups were checked for holes.");
         if (coordination != null) {
             coordination.finish().forEach(verdict::addFailure);
             verdict.put("coordination", coordination.counts());
@@ -63,6 +70,7 @@ final class KvScenario implements Scenario {
 
     @Override
     public void close() {
+        backups.close();
         if (coordination != null) {
             coordination.close();
         }
