@@ -35,7 +35,7 @@ public interface KvService {
     ResponseMemory responseMemory();
 
     /**
-     * Stores a value. Completes with the log index of the write when it is durable on a majority and applied by the
+     * Stores a value. Completes with the revision of the write when it is durable on a majority and applied by the
      * leader.
      */
     CompletableFuture<Long> put(byte[] key, byte[] value);

@@ -9,13 +9,12 @@ import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command with several operations of one group, which are applied atomically and in order. Only nodes that support
- * sessions understand it, so it is only proposed through a session. Big-endian:
+ * A command with several operations of one group, which are applied atomically and in order. Big-endian:
  *
  * <pre>
  *   command    u8 version, u8 type 3, i64 ifRevision, i32 maxResultBytes, then operations up to the end
  *   operation  u8 kind (0 put, 1 delete, 2 get, 3 put with TTL), u16 key length, key, i32 value length, value,
- *              and for kind 3, which needs release 0.4, i64 TTL in ms
+ *              and for kind 3, i64 TTL in ms
  * </pre>
  *
  * @param ifRevision the revision that the first operation's key must have: 0 for absent, or {@link #ANY_REVISION}

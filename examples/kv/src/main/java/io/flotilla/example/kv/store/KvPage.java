@@ -12,7 +12,7 @@ import java.util.List;
  * u16 key length, key, i64 revision, i32 value length, value. Revision 0 stands for an absent key.
  *
  * <p>A page with a position or a TTL ends with a trailer. It is encoded as one more item, with an empty key and
- * revision 0, so release 0.3 can still read the result of a get. Its value is i64 position, then per TTL i32 item
+ * revision 0. Its value is i64 position, then per TTL i32 item
  * number, i64 expiry.
  *
  * @param more whether further keys may follow the last item

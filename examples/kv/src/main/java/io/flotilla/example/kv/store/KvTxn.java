@@ -9,8 +9,8 @@ import java.util.stream.Stream;
 import org.agrona.DirectBuffer;
 
 /**
- * A transaction within one group: it runs {@code then} if all comparisons hold, and else {@code otherwise}. It needs
- * release 0.4. Big-endian, with the operations and results of a {@link KvBatch}:
+ * A transaction within one group: it runs {@code then} if all comparisons hold, and else {@code otherwise}.
+ * Big-endian, with the operations and results of a {@link KvBatch}:
  *
  * <pre>
  *   command     u8 version, u8 type 4, u16 comparisons, u16 operations in then, the comparisons, then, otherwise

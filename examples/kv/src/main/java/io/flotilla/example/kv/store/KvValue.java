@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
  * A value and its revision.
  *
  * @param value null if the key is absent; must not be modified
- * @param revision log index of the last write; 0 if the key is absent
+ * @param revision log index of the last write, plus the group's {@linkplain RaiseRevisions offset};
+ *     0 if the key is absent
  * @param expiresMs when the key expires, or 0 for never. The store counts in group time. Query results and backups
  *     count from the time of the read, so there it is the remaining time
  */
