@@ -30,7 +30,7 @@ public final class FileSnapshotStorage implements SnapshotStorage {
     /** Holds the imported states of on-disk state machines until their first start; null if there is none. */
     private final @Nullable FileSnapshotStorage imports;
 
-    /** Opens the storage, and deletes the unfinished files of an earlier process. Blocks. */
+    /** Opens the storage, and deletes the unfinished snapshots of an earlier process. Blocks. */
     public FileSnapshotStorage(Path directory) throws IOException {
         this(directory, null);
     }
@@ -39,7 +39,8 @@ public final class FileSnapshotStorage implements SnapshotStorage {
         this.imports = imports;
         this.directory = directory;
         for (String name : list()) {
-            if (name.endsWith(UNFINISHED)) {
+            if (name.endsWith(UNFINISHED)
+                    && SnapshotNames.hasOwnForm(name.substring(0, name.length() - UNFINISHED.length()))) {
                 Files.delete(directory.resolve(name));
             }
         }

@@ -116,7 +116,7 @@ class SnapshotFileTest {
             assertThat(storage.names()).isEmpty();
         }
         assertThat(directory).isEmptyDirectory();
-        storage.create("killed").write(1); // never closed, as when the process ends
+        storage.create("1-2-3-4f").write(1); // never closed, as when the process ends
         assertThat(new FileSnapshotStorage(directory).names()).isEmpty();
         assertThat(directory).isEmptyDirectory();
         assertThatExceptionOfType(FileNotFoundException.class).isThrownBy(() -> storage.open("none"));

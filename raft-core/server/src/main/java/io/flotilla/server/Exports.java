@@ -8,8 +8,6 @@ import io.flotilla.StateInfo;
 import io.flotilla.statemachine.OpenFiles;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -70,17 +68,9 @@ final class Exports {
 
     Exports(ServerParts server) {
         this.server = server;
-        Path directory = server.settings().directory().resolve("exports"); // release 0.7 has copied them there
         this.threads = new ScheduledThreadPoolExecutor(2 * MAX_EXPORTS + 1, task -> server.newThread("export", task));
         threads.setKeepAliveTime(10, TimeUnit.SECONDS);
         threads.allowCoreThreadTimeOut(true);
-        try {
-            for (String leftover : SyncedFiles.namesIn(directory)) {
-                Files.deleteIfExists(directory.resolve(leftover));
-            }
-        } catch (IOException e) {
-            LOG.warn("cannot delete the exports of an earlier run in {}: {}", directory, e.toString());
-        }
     }
 
     /** Starts an export unless it exists, and answers when it is done, or after half of the timeout. */

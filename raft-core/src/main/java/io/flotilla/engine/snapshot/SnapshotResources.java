@@ -5,10 +5,12 @@ import io.flotilla.engine.runtime.TaskPool;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.snapshot.HostSnapshots;
 import io.flotilla.snapshot.OutgoingSnapshot;
+import io.flotilla.snapshot.SnapshotNames;
 import io.flotilla.snapshot.SnapshotSaver;
 import io.flotilla.snapshot.SnapshotSlots;
 import io.flotilla.snapshot.TransferFileQuota;
 import io.flotilla.spi.Clock;
+import java.io.File;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
 import org.agrona.IoUtil;
@@ -32,7 +34,7 @@ public final class SnapshotResources {
 
     /**
      * @param smallFileBytes see {@link TransferFileQuota}
-     * @param scratch a directory for the files that state machines add to snapshots; what it holds is deleted
+     * @param scratch a directory for the files that state machines add to snapshots; an earlier run's are deleted
      */
     public SnapshotResources(
             SnapshotLimits limits,
@@ -44,7 +46,7 @@ public final class SnapshotResources {
             Clock clock) {
         this.scratch = scratch;
         this.fileNumbers = new AtomicLong(clock.nanoTime());
-        IoUtil.delete(scratch.toFile(), true);
+        deleteLeftovers(scratch);
         this.storage = storage;
         this.maxChunkBytes = maxChunkBytes;
         this.outgoing = SnapshotSlots.outgoing(limits);
@@ -53,6 +55,13 @@ public final class SnapshotResources {
         this.rate = new SendRate(limits.bytesPerSecond());
         this.files = files;
         this.obsolete = new ObsoleteFiles(storage, files::offer, clock.nanoTime());
+    }
+
+    private static void deleteLeftovers(Path scratch) {
+        File[] leftovers = scratch.toFile().listFiles((parent, name) -> SnapshotNames.hasOwnForm(name));
+        for (File leftover : leftovers == null ? new File[0] : leftovers) {
+            IoUtil.delete(leftover, true);
+        }
     }
 
     public HostSnapshots storage() {

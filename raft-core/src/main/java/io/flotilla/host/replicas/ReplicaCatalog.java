@@ -20,6 +20,7 @@ import io.flotilla.model.ReplicaKey;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.rsm.TimerState;
+import io.flotilla.snapshot.SnapshotNames;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.RecoveredLog;
@@ -147,7 +148,7 @@ public final class ReplicaCatalog {
 
     private long version;
 
-    /** Reads the records of {@code store}, and deletes the snapshot files that no record refers to. */
+    /** Reads the records of {@code store}, and deletes the host's snapshot files that no record refers to. */
     public ReplicaCatalog(LogDb store, SnapshotStorage snapshots) {
         this.store = store;
         Map<String, byte[]> records = store.records();
@@ -286,7 +287,7 @@ public final class ReplicaCatalog {
                 }
             }
             for (String name : stored) {
-                if (!recorded.contains(name)) {
+                if (!recorded.contains(name) && SnapshotNames.isOwnFile(storage, name, group -> uidOf(group) != 0)) {
                     storage.delete(name);
                 }
             }

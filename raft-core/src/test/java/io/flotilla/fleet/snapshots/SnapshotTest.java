@@ -146,7 +146,7 @@ class SnapshotTest {
         await().atMost(TIMEOUT).until(() -> snapshots.names().size() == 1);
         assertThat(snapshots.names()).singleElement().asString().startsWith("1-1-" + index + "-");
         host.close();
-        try (var stray = snapshots.open().create("stray")) {
+        try (var stray = snapshots.open().create("1-1-9-f")) {
             stray.commit();
         }
         host = open();
