@@ -38,8 +38,9 @@ final class StoreDirectory {
      *
      * @throws LogDbException FOREIGN or UNUSABLE, with the remedy in its message
      */
-    static StoreDirectory open(Path path) throws LogDbException {
+    static StoreDirectory open(Path configured) throws LogDbException {
         try {
+            Path path = Files.isSymbolicLink(configured) ? configured.toRealPath() : configured;
             refuseLinks(path);
             if (Files.exists(path) && !Files.isDirectory(path)) {
                 throw new LogDbException(Reason.UNUSABLE, path + " is not a directory: choose another path");
@@ -52,7 +53,7 @@ final class StoreDirectory {
             StoreDisk.checkRequirements(path, Files.exists(path.resolve(LMDB_DATA)));
             return lock(path);
         } catch (IOException e) {
-            throw new LogDbException(Reason.UNUSABLE, path + ": cannot be opened: " + e, e);
+            throw new LogDbException(Reason.UNUSABLE, configured + ": cannot be opened: " + e, e);
         }
     }
 
@@ -71,7 +72,6 @@ final class StoreDirectory {
 
     private static void refuseLinks(Path path) throws LogDbException, IOException {
         for (Path each : List.of(
-                path,
                 path.resolve(LMDB_DATA),
                 path.resolve(ReaderSlots.FILE),
                 path.resolve(LOCK),
@@ -82,7 +82,8 @@ final class StoreDirectory {
             if (Files.isSymbolicLink(each) && !SlotsInMemory.isLink(each, SlotsInMemory.MEMORY)) {
                 throw new LogDbException(
                         Reason.UNUSABLE,
-                        each + " is a symbolic link: the log store does not follow links; use the real path");
+                        each
+                                + " is a symbolic link: the log store does not follow links to its files; link the whole directory");
             }
         }
     }

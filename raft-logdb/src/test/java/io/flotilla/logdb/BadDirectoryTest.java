@@ -79,11 +79,10 @@ class BadDirectoryTest {
     }
 
     @Test
-    void aSymbolicLinkIsRefused() throws IOException {
-        Path there = Files.createDirectory(directory.resolve("there"));
-        directory = Files.createSymbolicLink(directory.resolve("link"), there);
+    void aSymbolicLinkWithoutATargetIsRefused() throws IOException {
+        directory = Files.createSymbolicLink(directory.resolve("link"), directory.resolve("unmounted"));
 
-        refused(Reason.UNUSABLE, "symbolic link");
+        refused(Reason.UNUSABLE, "cannot be opened");
     }
 
     @ParameterizedTest

@@ -1,6 +1,7 @@
 package io.flotilla.logdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.NodeHost;
 import io.flotilla.config.GroupConfig;
@@ -16,6 +17,8 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a host does with the files that it finds in its directory. */
 class HostDirectoryTest {
@@ -59,5 +62,25 @@ class HostDirectoryTest {
 
         assertThat(foreign).allMatch(Files::exists);
         assertThat(own).noneMatch(Files::exists);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"data", "data/log"})
+    void directoryMayMoveBehindASymbolicLink(String moved, @TempDir Path root) throws IOException {
+        try (NodeHost host = open(root.resolve("data"))) {
+            write(host);
+        }
+        Files.createSymbolicLink(root.resolve(moved), Files.move(root.resolve(moved), root.resolve("larger-disk")));
+
+        try (NodeHost host = open(root.resolve("data"))) {
+            assertThat(write(host)).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void linkToADiskThatIsNotMountedStartsNoEmptyHost(@TempDir Path root) throws IOException {
+        Path link = Files.createSymbolicLink(root.resolve("data"), root.resolve("unmounted"));
+
+        assertThatThrownBy(() -> open(link)).hasMessageContaining("mount or create the target");
     }
 }

@@ -16,10 +16,6 @@ public final class FileDirectoryGuard implements DirectoryGuard {
     @Override
     public Guarded guard(Path directory) {
         try {
-            if (Files.isSymbolicLink(directory)) {
-                throw new FlotillaException.BadDirectory(
-                        "data directory " + directory + " is a symbolic link; configure its target instead", null);
-            }
             if (!Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
                 Files.createDirectories(directory);
                 if (directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
@@ -28,7 +24,10 @@ public final class FileDirectoryGuard implements DirectoryGuard {
             }
             if (!Files.isDirectory(directory)) {
                 throw new FlotillaException.BadDirectory(
-                        "data directory " + directory + " is not a directory; use another path or remove the file",
+                        "data directory " + directory + " is not a directory; "
+                                + (Files.isSymbolicLink(directory)
+                                        ? "mount or create the target of that link"
+                                        : "use another path or remove the file"),
                         null);
             }
             return lock(directory);
