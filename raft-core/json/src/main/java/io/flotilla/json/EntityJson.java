@@ -112,6 +112,6 @@ public final class EntityJson {
     }
 
     private static JsonCodec<Object> codec(String name, Binding binding, Rules rules, boolean ignoresUnknownFields) {
-        return new JsonCodec<>(name, binding, rules.bytes(), rules.depth(), ignoresUnknownFields);
+        return new JsonCodec<>(name, binding, rules, ignoresUnknownFields);
     }
 }

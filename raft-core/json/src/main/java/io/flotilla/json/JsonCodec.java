@@ -35,16 +35,29 @@ public final class JsonCodec<T> implements Codec<T> {
     private static final int MAX_DEPTH = 200;
 
     private static final int MAX_PLACE_CHARS = 200;
+    private static final char BYTE_ORDER_MARK = '\uFEFF';
 
     private final String type;
     private final Binding binding;
+    private final boolean skipsByteOrderMark;
     private final int maxBytes;
     private final int maxDepth;
     private final boolean ignoresUnknownFields;
     private final JsonFactory factory;
 
-    JsonCodec(String type, Binding binding, int maxBytes, int maxDepth, boolean ignoresUnknownFields) {
+    JsonCodec(String type, Binding binding, Rules rules, boolean ignoresUnknownFields) {
+        this(type, binding, rules.isForEntities(), rules.bytes(), rules.depth(), ignoresUnknownFields);
+    }
+
+    private JsonCodec(
+            String type,
+            Binding binding,
+            boolean skipsByteOrderMark,
+            int maxBytes,
+            int maxDepth,
+            boolean ignoresUnknownFields) {
         this.type = type;
+        this.skipsByteOrderMark = skipsByteOrderMark;
         this.binding = binding;
         this.maxBytes = maxBytes;
         this.maxDepth = maxDepth;
@@ -65,7 +78,7 @@ public final class JsonCodec<T> implements Codec<T> {
             throw new IllegalArgumentException("the limits must be 2.." + MAX_BYTES + " bytes and 1.." + MAX_DEPTH
                     + " levels, not " + bytes + " and " + depth);
         }
-        return new JsonCodec<>(type, binding, bytes, depth, ignoresUnknownFields);
+        return new JsonCodec<>(type, binding, skipsByteOrderMark, bytes, depth, ignoresUnknownFields);
     }
 
     /**
@@ -73,7 +86,7 @@ public final class JsonCodec<T> implements Codec<T> {
      * remain errors. <b>Never use it in a state machine:</b> an old replica that dropped a field would diverge.
      */
     public JsonCodec<T> ignoringUnknownFields() {
-        return new JsonCodec<>(type, binding, maxBytes, maxDepth, true);
+        return new JsonCodec<>(type, binding, skipsByteOrderMark, maxBytes, maxDepth, true);
     }
 
     /**
@@ -108,7 +121,8 @@ public final class JsonCodec<T> implements Codec<T> {
     public T decode(byte[] json) {
         requireSize("decode", json.length);
         CharBuffer text = textOf(json);
-        try (JsonParser in = factory.createParser(text.array(), 0, text.position())) {
+        int start = skipsByteOrderMark && text.position() > 0 && text.get(0) == BYTE_ORDER_MARK ? 1 : 0;
+        try (JsonParser in = factory.createParser(text.array(), start, text.position() - start)) {
             try {
                 in.nextToken();
                 @SuppressWarnings("unchecked") // Class.cast would refuse the wrapper of a primitive type

@@ -64,6 +64,6 @@ public final class JsonCodecs {
     }
 
     private static <T> JsonCodec<T> create(Class<T> type, Rules rules) {
-        return new JsonCodec<>(type.getSimpleName(), Bindings.of(type, rules), rules.bytes(), rules.depth(), false);
+        return new JsonCodec<>(type.getSimpleName(), Bindings.of(type, rules), rules, false);
     }
 }

@@ -57,4 +57,18 @@ class EntityJsonTest {
                 .isEqualTo("{\"sz\":\"S\"}");
         assertThatThrownBy(() -> JsonCodecs.of(Clash.class)).hasMessageContaining("stored name b twice");
     }
+
+    @Test
+    void onlyAnEntitySkipsAByteOrderMark() {
+        byte[] plain = "{\"Shirt\":{\"sz\":\"S\"}}\r\n".getBytes(UTF_8);
+        byte[] marked = ("\uFEFF" + new String(plain, UTF_8)).getBytes(UTF_8);
+
+        assertThat(EntityJson.requests("a call", List.of(Shirt.class)).decode(marked))
+                .isEqualTo(new Shirt(Size.SMALL));
+        assertThat(EntityJson.nameOfInput(marked)).isEqualTo("Shirt");
+        assertThat(EntityJson.canonicalForm(marked)).isEqualTo(EntityJson.canonicalForm(plain));
+        // Every replica decodes a state machine's command, also in a replay, so what is invalid must stay so.
+        assertThatThrownBy(() -> JsonCodecs.of(Shirt.class).decode("\uFEFF{}".getBytes(UTF_8)))
+                .isInstanceOf(JsonCodecException.class);
+    }
 }
