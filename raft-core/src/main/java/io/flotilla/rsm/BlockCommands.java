@@ -255,7 +255,7 @@ final class BlockCommands implements CommandBatch, Command {
                 data = all;
             }
             int position = (int) (cursor.index() - low);
-            all[position] = bytes;
+            all[position] = bytes.clone(); // the state machine may reuse its array for the next command
             dataBytes += bytes.length;
             dropUnwanted(all, position);
         }

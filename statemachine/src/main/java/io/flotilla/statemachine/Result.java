@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
  * The result of a command: a number and optional bytes, both defined by the application.
  *
  * @param value any number
- * @param data bytes, or null; the array is not copied and must not be modified afterwards
+ * @param data bytes, or null; the engine copies them before it applies the next command, so a state machine may
+ *     reuse the array
  */
 @SuppressWarnings("ArrayRecordComponent") // equality by content is defined below
 public record Result(long value, byte @Nullable [] data) {
@@ -20,7 +21,7 @@ public record Result(long value, byte @Nullable [] data) {
         return value == 0 ? NONE : new Result(value, null);
     }
 
-    /** Returns a result with value 0 and the given data, which is not copied. */
+    /** Returns a result with value 0 and the given data. */
     public static Result of(byte[] data) {
         return new Result(0, Objects.requireNonNull(data, "data"));
     }
