@@ -74,9 +74,10 @@
     <errorprone.version>2.42.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
 
-    <!-- The flags of a JVM that runs Flotilla on Agrona 2: kept here once, for Surefire, forks and scripts. The last one is what the option
-         sun-misc-unsafe-memory-access sets, which JDK 17 refuses: without it, later ones print warnings about Netty and the binding of LMDB. -->
-    <flotilla.jvm.flags>--add-opens java.base/jdk.internal.misc=ALL-UNNAMED --add-opens java.base/java.nio=ALL-UNNAMED --add-opens java.base/sun.nio.ch=ALL-UNNAMED --enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow</flotilla.jvm.flags>
+    <!-- The flags of a JVM that runs Flotilla on Agrona 2: kept here once, for Surefire, forks and scripts. The first property is what the option
+         sun-misc-unsafe-memory-access sets, which JDK 17 refuses: without it, later ones print warnings about Netty and the binding of LMDB.
+         The second lets the tests and the demos open a log store on macOS. -->
+    <flotilla.jvm.flags>--add-opens java.base/jdk.internal.misc=ALL-UNNAMED --add-opens java.base/java.nio=ALL-UNNAMED --add-opens java.base/sun.nio.ch=ALL-UNNAMED --enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow -Dflotilla.development=true</flotilla.jvm.flags>
     <!-- True where the command line names the tests: then the other executions of Surefire, which would run the same ones, do not. -->
     <flotilla.named.tests>false</flotilla.named.tests>
     <!-- Skips the second run of the TLS tests, on the JDK's provider. -->

@@ -14,8 +14,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The standard log store, backed by LMDB. With Agrona 2, the JVM needs {@code --add-opens} for {@code
@@ -25,7 +23,12 @@ import org.slf4j.LoggerFactory;
  * affect an open store.
  */
 public final class LmdbLogDb {
-    private static final Logger LOG = LoggerFactory.getLogger(LmdbLogDb.class);
+    /**
+     * The system property that declares a development machine if it is {@code true}. Without it, the store refuses to
+     * open on macOS, where a sync does not flush the drive's cache.
+     */
+    public static final String DEVELOPMENT_PROPERTY = "flotilla.development";
+
     private static final Compactor.Effort OFFLINE = new Compactor.Effort(4 << 20, 4 << 20);
 
     private LmdbLogDb() {}
@@ -76,7 +79,7 @@ public final class LmdbLogDb {
 
     private static JournalLogDb openLayers(
             Path directory, long mapBytes, Compactor.Effort effort, WalStore.Limits limits) throws LogDbException {
-        checkPlatform(System.getProperty("os.name", ""));
+        checkPlatform(System.getProperty("os.name", ""), Boolean.getBoolean(DEVELOPMENT_PROPERTY));
         StoreDirectory opened = StoreDirectory.open(directory);
         OrderedStore store = null;
         WalFiles files = new DiskWalFiles(opened.path(), limits.fileBytes());
@@ -97,7 +100,7 @@ public final class LmdbLogDb {
         }
     }
 
-    static void checkPlatform(String osName) throws LogDbException {
+    static void checkPlatform(String osName, boolean isDevelopment) throws LogDbException {
         if (osName.startsWith("Windows")) {
             throw new LogDbException(
                     Reason.UNUSABLE,
@@ -105,9 +108,12 @@ public final class LmdbLogDb {
                             + ", where LMDB would allocate its whole 1 TiB map on disk;"
                             + " use WSL2, with the data directory on its Linux file system");
         }
-        if (osName.startsWith("Mac")) {
-            LOG.warn("on macOS the log store is for development only: the bundled LMDB may not use F_FULLFSYNC,"
-                    + " so a power failure can lose acknowledged writes");
+        if (osName.startsWith("Mac") && !isDevelopment) {
+            throw new LogDbException(
+                    Reason.UNUSABLE,
+                    "the log store does not open on " + osName + ", where a power cut can lose acknowledged writes;"
+                            + " run it on Linux, or declare a development machine with -D" + DEVELOPMENT_PROPERTY
+                            + "=true");
         }
     }
 

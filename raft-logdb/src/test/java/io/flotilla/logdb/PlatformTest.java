@@ -8,8 +8,17 @@ import org.junit.jupiter.api.Test;
 class PlatformTest {
     @Test
     void windowsIsRefusedWithARemedy() {
-        assertThatThrownBy(() -> LmdbLogDb.checkPlatform("Windows 11"))
+        assertThatThrownBy(() -> LmdbLogDb.checkPlatform("Windows 11", true))
                 .isInstanceOf(LogDbException.class)
                 .hasMessageContainingAll("Windows 11", "WSL2");
+    }
+
+    @Test
+    void macOsOpensOnlyOnADevelopmentMachine() throws LogDbException {
+        assertThatThrownBy(() -> LmdbLogDb.checkPlatform("Mac OS X", false))
+                .isInstanceOf(LogDbException.class)
+                .hasMessageContainingAll("power cut", "-Dflotilla.development=true");
+        LmdbLogDb.checkPlatform("Mac OS X", true);
+        LmdbLogDb.checkPlatform("Linux", false);
     }
 }

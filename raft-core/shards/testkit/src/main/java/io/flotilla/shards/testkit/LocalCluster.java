@@ -2,6 +2,7 @@ package io.flotilla.shards.testkit;
 
 import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
+import io.flotilla.logdb.LmdbLogDb;
 import io.flotilla.rocksdb.RocksDbStores;
 import io.flotilla.server.ClusterServer;
 import io.flotilla.server.ServerSettings;
@@ -170,6 +171,7 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     private ClusterServer launch(String id) {
+        System.setProperty(LmdbLogDb.DEVELOPMENT_PROPERTY, "true"); // the directories are temporary
         ServerSettings settings = ServerSettings.builder(directory.resolve(id))
                 .deployment(DEPLOYMENT)
                 .id(id)
