@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param index the last log entry that the snapshot includes
  * @param term the term of that entry
  * @param bytes the length of the file
- * @param linearizable true if a quorum confirmed that the snapshot has every write acknowledged before the call; false
- *     if it is only known to have what the local replica had applied. Only {@link NodeHost#exportSnapshot} sets it
+ * @param linearizable true if a quorum confirmed that the snapshot has every write acknowledged before the call, as for
+ *     {@link Groups#exportSnapshot}; false if it has what the local replica had applied
  */
 public record SnapshotInfo(long groupId, long index, long term, long bytes, boolean linearizable) {
     /** Describes a snapshot that no quorum has confirmed. */

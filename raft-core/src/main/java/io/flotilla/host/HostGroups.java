@@ -552,6 +552,13 @@ public final class HostGroups implements Groups, LeaderCalls.Host {
     }
 
     @Override
+    public SnapshotInfo exportStaleSnapshot(long groupId, Path file) {
+        Objects.requireNonNull(file, "file");
+        EngineThreads.requireNonEngineThread("exportStaleSnapshot");
+        return exports.exportStale(groupId, file);
+    }
+
+    @Override
     public OpenSnapshot openSnapshot(long groupId) {
         EngineThreads.requireNonEngineThread("openSnapshot");
         lifecycle.requireOpen();

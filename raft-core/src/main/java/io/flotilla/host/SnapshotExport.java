@@ -36,7 +36,18 @@ record SnapshotExport(HostThreads threads, SnapshotStorage storage, RequestIntak
 
     /** Copies what {@link #open} returns to a file, which is unchanged after a failure. Blocks. */
     SnapshotInfo export(long groupId, Path target) {
-        try (OpenSnapshot snapshot = open(groupId)) {
+        return copy(open(groupId), target);
+    }
+
+    /** As {@link #export}, with what the replica has applied. It asks no other host. */
+    SnapshotInfo exportStale(long groupId, Path target) {
+        requests.requireFullReplica(groupId);
+        return copy(take(groupId, false), target);
+    }
+
+    private static SnapshotInfo copy(OpenSnapshot snapshot, Path target) {
+        long groupId = snapshot.info().groupId();
+        try (snapshot) {
             DiskSpace.requireAll(
                     Collections.singletonMap(target, snapshot.info().bytes()));
             try (NewFile copy = FileSnapshotStorage.newFile(target)) {
@@ -51,10 +62,21 @@ record SnapshotExport(HostThreads threads, SnapshotStorage storage, RequestIntak
         }
     }
 
-    /** Brings the replica up to date if a quorum is reachable, takes a snapshot and verifies it. Blocks. */
+    /** Brings the replica up to date, takes a snapshot and verifies it. Blocks. */
     OpenSnapshot open(long groupId) {
         requests.requireFullReplica(groupId);
-        boolean linearizable = catchUp(groupId);
+        if (!catchUp(groupId)) {
+            throw new FlotillaException.SnapshotFailed(
+                    "group " + groupId
+                            + " is not exported, because no leader with a quorum has confirmed that this replica"
+                            + " has every acknowledged write; export it on another host, or when the group has a quorum."
+                            + " Groups.exportStaleSnapshot saves what this host has",
+                    new FlotillaException.NoLeader(groupId));
+        }
+        return take(groupId, true);
+    }
+
+    private OpenSnapshot take(long groupId, boolean linearizable) {
         ReplicaHandle handle = beginExport(groupId);
         try {
             for (int attempt = 1; ; attempt++) {

@@ -103,7 +103,9 @@ final class SnapshotOperations {
         try {
             Path file = Files.createTempFile("flotilla-export", ".snapshot");
             try {
-                SnapshotInfo info = step.on(host, "exportSnapshot").exportSnapshot(step.group.id, file);
+                SnapshotInfo info = linearizable
+                        ? step.on(host, "exportSnapshot").exportSnapshot(step.group.id, file)
+                        : step.on(host, "exportStaleSnapshot").groups().exportStaleSnapshot(step.group.id, file);
                 assertThat(info.linearizable()).as("export is linearizable").isEqualTo(linearizable);
                 assertThat(file).hasSize(info.bytes());
                 return reader.apply(file);

@@ -78,7 +78,8 @@ final class Exports {
         synchronized (exports) {
             if (!exports.containsKey(name)) {
                 requireCapacity();
-                CompletableFuture<OpenSnapshot> opened = start(name, () -> openLinearizable(groupId));
+                CompletableFuture<OpenSnapshot> opened =
+                        start(name, () -> server.host().groups().openSnapshot(groupId));
                 add(name, new Export(opened, null)).opened = opened;
             }
         }
@@ -233,15 +234,6 @@ final class Exports {
                     }
                 },
                 threads);
-    }
-
-    private OpenSnapshot openLinearizable(long groupId) {
-        OpenSnapshot snapshot = server.host().groups().openSnapshot(groupId);
-        if (!snapshot.info().linearizable()) {
-            close(snapshot);
-            throw new FlotillaException.NoLeader(groupId);
-        }
-        return snapshot;
     }
 
     private void endWhenIdle(String name, Export export) {

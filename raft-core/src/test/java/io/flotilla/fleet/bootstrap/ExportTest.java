@@ -9,6 +9,7 @@ import io.flotilla.fleet.CatchUpScenario;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.StorageFullException;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -33,15 +34,22 @@ class ExportTest {
     }
 
     @Test
-    void exportWithoutAQuorumHasTheLocalState(@TempDir Path directory) {
+    void withoutAQuorumOnlyAStaleExportSucceeds(@TempDir Path directory) throws IOException {
         CatchUpScenario late = new CatchUpScenario(StateMachineKind.IN_MEMORY, 0).started();
         SnapshotInfo first = late.host(1).exportSnapshot(1, directory.resolve("backup"));
         late.propose(1, 1);
         late.awaitCaughtUp(1);
         late.stage.crash("h2");
         late.stage.crash("h3");
+        byte[] before = Files.readAllBytes(directory.resolve("backup"));
 
-        SnapshotInfo second = late.host(1).exportSnapshot(1, directory.resolve("backup"));
+        assertThatThrownBy(() -> late.host(1).exportSnapshot(1, directory.resolve("backup")))
+                .isInstanceOf(FlotillaException.SnapshotFailed.class)
+                .hasMessageContaining("exportStaleSnapshot");
+        assertThatThrownBy(() -> late.host(1).groups().openSnapshot(1))
+                .isInstanceOf(FlotillaException.SnapshotFailed.class);
+        assertThat(directory.resolve("backup")).hasBinaryContent(before);
+        SnapshotInfo second = late.host(1).groups().exportStaleSnapshot(1, directory.resolve("backup"));
 
         assertThat(second.linearizable()).isFalse();
         assertThat(second.index()).isEqualTo(first.index() + 1);

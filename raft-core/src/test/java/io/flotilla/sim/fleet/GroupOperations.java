@@ -99,7 +99,7 @@ final class GroupOperations {
         try {
             SnapshotInfo exported = host.runningNode().exportSnapshot(source.id, file);
             ChainState state = readState(file);
-            source.history.onRead("an export", exported.linearizable() ? atLeast : ChainState.EMPTY, state);
+            source.history.onRead("an export", atLeast, state);
             GroupModel group = add(source.kind, state);
             group.creation.snapshot = file;
             group.repairCount = Repair.count(exported.term());
