@@ -96,7 +96,7 @@ class EntityFaultsTest extends ShardFaults {
 
         assertThat(Collections.frequency(notes, BUG)).isBetween(4, 7);
         assertThat(notes).contains("beside").doesNotContain("behind");
-        assertThat(warnings()).contains("a message of key \"job/a\" to key \"job/b\" has failed");
+        assertThat(warnings()).contains("a message has failed").doesNotContain("job/");
 
         skip(ShardItem.Kind.MESSAGE);
         assertThat(notes).contains("behind");
@@ -115,7 +115,7 @@ class EntityFaultsTest extends ShardFaults {
         cluster.stage.runFor(5_000);
 
         assertThat(notes).containsOnly(BUG);
-        assertThat(warnings()).contains("a timer of key \"job/k");
+        assertThat(warnings()).contains("keys have a failed timer").doesNotContain("job/");
 
         for (int i = 0; i < 8; i++) {
             skip(ShardItem.Kind.TIMER);
@@ -212,7 +212,7 @@ class EntityFaultsTest extends ShardFaults {
         var unused = jobs.withTimeout(Duration.ofSeconds(1)).call("endless", new Job.Count(0));
         cluster.stage.runFor(11_000);
 
-        assertThat(problems()).contains("a command of key \"job/endless\" has run for");
+        assertThat(problems()).contains("a command has run for").doesNotContain("job/");
 
         inHandler = () -> {};
         cluster.stage.runFor(20_000);

@@ -1,6 +1,7 @@
 package io.flotilla.shards;
 
 import static io.flotilla.shards.ShardStage.TIMEOUT;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -49,7 +50,14 @@ class LargeKeyTest extends ScriptedCluster {
         cluster.bootstrap();
         run("big", "put kept;rows " + TOO_MANY_ROWS + ";timer clear,put_cleared 10");
         cluster.stage.runFor(600_000);
-        assertThat(status().warnings()).anyMatch(line -> line.contains("of key \"big\" is postponed"));
+        assertThat(status().warnings())
+                .anyMatch(line -> line.contains("a timer is postponed"))
+                .noneMatch(line -> line.contains("big"));
+        ShardInspector inspector = ShardInspector.of(cluster.client("ops"), cluster.scheduler);
+        assertThat(cluster.await(inspector.backlog(null, 100, Duration.ofSeconds(30)))
+                        .items())
+                .map(ShardInspector.Found::item)
+                .anyMatch(item -> item.note().startsWith("postponed") && new String(item.key(), UTF_8).equals("big"));
 
         run("big", "trim " + TOO_MANY_ROWS);
         cluster.stage.runFor(600_000);

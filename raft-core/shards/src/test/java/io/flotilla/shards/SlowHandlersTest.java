@@ -170,7 +170,7 @@ class SlowHandlersTest extends ShardFaults {
     }
 
     @Test
-    void hungKeyFailsAtOnceIsNamedAndReturnsByItself() {
+    void hungKeyFailsAtOnceIsReportedAndReturnsByItself() {
         CompletableFuture<Integer> hung = jobs.call("bad", new Job.Count(20_000));
         cluster.stage.runFor(TURN_MS);
         assertOthersAreServedFor(11_000);
@@ -183,7 +183,9 @@ class SlowHandlersTest extends ShardFaults {
                     .hasCauseInstanceOf(FlotillaException.CallFailed.class)
                     .hasMessageContaining("\"job/bad\" has run for");
         }
-        assertThat(problems()).contains("a command of key \"job/bad\"", "hold 1 of 256 threads");
+        assertThat(problems())
+                .contains("a command has run for", "hold 1 of 256 threads")
+                .doesNotContain("job/bad");
         assertThat(runs).containsExactly("bad");
 
         cluster.stage.runFor(10_000);
@@ -285,7 +287,7 @@ class SlowHandlersTest extends ShardFaults {
         assertThat(cluster.await(jobs.call("bad", new Job.Count(0)))).isEqualTo(2);
         assertThat(runs).containsExactly("bad");
         assertThat(repeated).allMatch(CompletableFuture::isCompletedExceptionally);
-        assertThat(problems()).contains("a query of key \"job/bad\"");
+        assertThat(problems()).contains("a query has run for").doesNotContain("job/bad");
         assertThatThrownBy(() -> cluster.await(jobs.search("all", Job.Get.class).run(new Job.Get(0))))
                 .hasMessageContaining("has run for");
 

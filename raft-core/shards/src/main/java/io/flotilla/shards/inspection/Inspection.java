@@ -141,6 +141,7 @@ public record Inspection(
         if (query.withDelays()) {
             items.addAll(calls.busyKeys());
             items.addAll(calls.recent());
+            items.addAll(postponedTimers());
             items.addAll(overdueTimers(SHOWN_TIMERS));
             RecordedTimers.failed(store, SHOWN_FAILED_TIMERS).forEach(row -> items.add(failedTimer(row)));
         }
@@ -188,7 +189,7 @@ public record Inspection(
                 messageMs[0]);
     }
 
-    /** Describes overdue timers, old events and messages, slow calls and busy keys, without application data. */
+    /** Describes overdue timers, old events and messages, slow calls and busy keys, for any client: it names no key. */
     public List<String> warnings() {
         Oldest oldest = oldest();
         List<String> lines = new ArrayList<>();
@@ -209,17 +210,33 @@ public record Inspection(
         calls.busyWarning().ifPresent(lines::add);
         lines.addAll(HiddenTotals.read(store).postponed.warnings(store));
         List<byte[]> failed = RecordedTimers.failed(store, COUNTED_TIMERS);
-        if (failed.size() > SHOWN_TIMERS) {
-            lines.add(
-                    (failed.size() == COUNTED_TIMERS ? "at least " : "") + failed.size()
-                            + " keys have a failed timer; deploy a fix, or give them up with flotilla events --skip KIND/RECORD");
-        }
-        for (byte[] row : failed.subList(0, Math.min(SHOWN_TIMERS, failed.size()))) {
-            lines.add("a timer of key " + RowKeys.describe(HiddenKeys.routingKey(row))
-                    + " has failed, and is retried; deploy a fix, or see flotilla events");
+        if (!failed.isEmpty()) {
+            lines.add((failed.size() == COUNTED_TIMERS ? "at least " : "")
+                    + (failed.size() == 1 ? "1 key has" : failed.size() + " keys have")
+                    + " a failed timer, which is retried and named by flotilla events; deploy a fix, or give it up with"
+                    + " flotilla events --skip KIND/RECORD");
         }
         lines.addAll(parked.warnings(store));
         return lines;
+    }
+
+    private List<ShardItem> postponedTimers() {
+        List<ShardItem> items = new ArrayList<>();
+        HiddenTotals.read(store)
+                .postponed
+                .forEach(
+                        store,
+                        (row, reason) -> items.add(new ShardItem(
+                                ShardItem.Kind.TIMER,
+                                HiddenKeys.routingKey(row),
+                                HiddenKeys.name(row),
+                                ages.pastMs(HiddenKeys.deadline(Objects.requireNonNull(store.get(row)))),
+                                0,
+                                NOTHING,
+                                NOTHING,
+                                reason,
+                                NOTHING)));
+        return items;
     }
 
     private List<ShardItem> overdueTimers(int limit) {

@@ -3,7 +3,6 @@ package io.flotilla.shards.partition;
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.shards.format.RowKeys;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,8 +20,6 @@ public final class ParkedMessages {
     private static final int MAX_PARKED = 65_536;
     /** Only so many messages keep their keys and their failure, for status. */
     private static final int MAX_DESCRIBED = 64;
-
-    private static final int MAX_WARNINGS = 3;
 
     private record Pause(long untilMs, long lengthMs) {}
 
@@ -103,23 +100,20 @@ public final class ParkedMessages {
                 : pauses.containsKey(id) ? "its handler fails; see the servers' logs" : "";
     }
 
-    /** Names the keys of some failed messages that are still pending. */
+    /** Counts the failed messages that are still pending. It names no key, because any client may read it. */
     public List<String> warnings(ReadView store) {
         List<Failure> known;
         synchronized (this) {
             known = List.copyOf(failures.values());
         }
-        List<String> lines = new ArrayList<>();
-        for (int i = 0; i < known.size() && lines.size() < MAX_WARNINGS; i++) {
-            byte[] row = HiddenKeys.rowOfOutboxEntry(known.get(i).entry);
-            byte[] value = store.get(row);
-            if (value != null && !StoredMessage.isReleased(value)) {
-                lines.add("a message of key " + RowKeys.describe(HiddenKeys.routingKey(row)) + " to key "
-                        + RowKeys.describe(StoredMessage.decode(value).to())
-                        + " has failed, and is retried; deploy a fix, or see flotilla events");
-            }
-        }
-        return lines;
+        long pending = known.stream()
+                .map(failure -> store.get(HiddenKeys.rowOfOutboxEntry(failure.entry)))
+                .filter(value -> value != null && !StoredMessage.isReleased(value))
+                .count();
+        String subject = pending == 1
+                ? "a message has failed, and is"
+                : (known.size() == MAX_DESCRIBED ? "at least " : "") + pending + " messages have failed, and are";
+        return pending == 0 ? List.of() : List.of(subject + " retried; deploy a fix. flotilla events names the keys");
     }
 
     private static long fingerprint(byte[] entry) {

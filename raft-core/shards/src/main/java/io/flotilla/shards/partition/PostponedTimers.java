@@ -1,11 +1,11 @@
 package io.flotilla.shards.partition;
 
 import io.flotilla.rocksdb.ReadView;
-import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.Wire;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,17 +51,24 @@ public final class PostponedTimers {
         waits.removeIf(each -> Arrays.equals(HiddenKeys.routingKey(each.timer), key));
     }
 
-    /** Has a line for each postponed timer that has not fired, been cancelled or moved since. */
+    /** Has a line, without keys, if timers are postponed. */
     public List<String> warnings(ReadView store) {
-        return waits.stream()
-                .filter(wait -> {
-                    byte[] value = store.get(wait.timer);
-                    return value != null && HiddenKeys.deadline(value) == wait.untilMs;
-                })
-                .map(wait -> "timer " + RowKeys.describe(HiddenKeys.name(wait.timer)) + " of key "
-                        + RowKeys.describe(HiddenKeys.routingKey(wait.timer)) + " is postponed, because the key is too"
-                        + " large for " + wait.call.method + "; shrink the key, for example with clearSome()")
-                .toList();
+        List<String> reasons = new ArrayList<>();
+        forEach(store, (timer, reason) -> reasons.add(reason));
+        return reasons.isEmpty()
+                ? List.of()
+                : List.of((reasons.size() == 1 ? "a timer is " : reasons.size() + " timers are ") + reasons.get(0)
+                        + "; flotilla events names the key. Shrink it, for example with clearSome()");
+    }
+
+    /** Passes the row and the reason of each postponed timer that has not fired, been cancelled or moved since. */
+    public void forEach(ReadView store, BiConsumer<byte[], String> action) {
+        for (Wait wait : waits) {
+            byte[] value = store.get(wait.timer);
+            if (value != null && HiddenKeys.deadline(value) == wait.untilMs) {
+                action.accept(wait.timer, "postponed, because the key is too large for " + wait.call.method);
+            }
+        }
     }
 
     boolean isEmpty() {

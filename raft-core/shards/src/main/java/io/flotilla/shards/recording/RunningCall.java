@@ -79,8 +79,9 @@ final class RunningCall {
         return isDetached();
     }
 
-    String describe(long nowMs) {
-        return "a " + (isQuery() ? "query" : kind.text()) + " of key " + RowKeys.describe(key) + " has run for "
-                + (nowMs - startMs) / 1_000 + " s";
+    /** @param withKey false for a text that any client may read */
+    String describe(long nowMs, boolean withKey) {
+        return "a " + (isQuery() ? "query" : kind.text()) + (withKey ? " of key " + RowKeys.describe(key) : "")
+                + " has run for " + (nowMs - startMs) / 1_000 + " s";
     }
 }

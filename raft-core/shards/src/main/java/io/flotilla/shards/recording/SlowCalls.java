@@ -97,7 +97,7 @@ public final class SlowCalls {
         inOrder().stream()
                 .filter(call -> nowMs - call.startMs >= HUNG_MS)
                 .limit(MAX_NAMED)
-                .forEach(call -> lines.add("group " + call.group + ": " + describeHung(call, nowMs)));
+                .forEach(call -> lines.add("group " + call.group + ": " + describeHung(call, nowMs, false)));
         if (!lines.isEmpty() || isShortOfThreads()) {
             lines.add("slow handlers hold " + threads.get() + " of " + maxThreads
                     + " threads; once they hold all, the next one stops its group. Fix the handlers, and restart");
@@ -116,7 +116,7 @@ public final class SlowCalls {
         }
         long nowMs = scheduler.nowMs();
         RunningCall oldest = holders.get(0);
-        return nowMs - oldest.startMs < HUNG_MS ? Turn.WAITS : new Turn.Fails(describeHung(oldest, nowMs));
+        return nowMs - oldest.startMs < HUNG_MS ? Turn.WAITS : new Turn.Fails(describeHung(oldest, nowMs, true));
     }
 
     boolean hadSlowChange(byte[] key) {
@@ -210,7 +210,7 @@ public final class SlowCalls {
             call.loggedHung = true;
             Throwable stack = new Throwable("the stack of thread " + call.thread.getName());
             stack.setStackTrace(call.thread.getStackTrace());
-            LOG.error("group {}: {}", call.group, describeHung(call, nowMs), stack);
+            LOG.error("group {}: {}", call.group, describeHung(call, nowMs, true), stack);
         }
         if (call.isDetached() && !call.revoking && (hangs || call.isStateStopping())) {
             call.revoking = true;
@@ -258,12 +258,13 @@ public final class SlowCalls {
         }
     }
 
-    private static String describeHung(RunningCall call, long nowMs) {
+    private static String describeHung(RunningCall call, long nowMs, boolean withKey) {
         String effect = !call.isDetached()
                 ? ", and other keys wait for it"
                 : call.isQuery()
                         ? ", so the key's queries fail on this server until it returns"
                         : ", so the key's changes fail on this server until it returns";
-        return call.describe(nowMs) + effect + "; the server's log has the stack. Fix the handler, and restart";
+        return call.describe(nowMs, withKey) + effect
+                + "; the server's log has the key and the stack. Fix the handler, and restart";
     }
 }
