@@ -304,7 +304,7 @@ public final class ClusterServer implements AutoCloseable {
         private Builder(ServerSettings settings, ReplicaResolver replicas) {
             this.settings = settings;
             this.replicas = Objects.requireNonNull(replicas, "replicas");
-            this.access = settings.roles();
+            this.access = settings.access();
         }
 
         /**

@@ -225,6 +225,10 @@ final class ServerIdentity implements ClusterGuard {
 
     @Override
     public @Nullable String admit(Peer peer, boolean ownGroups) {
+        if (settings.isIsolated()) {
+            return "server " + settings.id() + " runs alone and accepts no peers, because its settings name no address;"
+                    + " set its initial.members to itself first";
+        }
         ClusterId theirs = peer.cluster();
         if (theirs != null && isCopy(peer, theirs)) {
             String refusal = "a server " + peer.hostId() + " of the recovered cluster " + theirs

@@ -54,6 +54,7 @@ public final class ServerSettings {
     private final List<String> doubts;
     private final NettyTransportConfig transport;
     private final ClientAccess.Roles roles;
+    private final boolean isolated;
 
     private ServerSettings(Builder values) {
         this.deployment = Objects.requireNonNullElse(values.deployment, "flotilla");
@@ -78,13 +79,18 @@ public final class ServerSettings {
         this.doubts = values.doubts;
         this.transport = values.transport;
         boolean plaintextLoopback = transport.tls() == null && transport.tlsManagers() == null && !transport.insecure();
-        this.roles = values.roles.byClient().isEmpty() && plaintextLoopback
+        this.isolated = isStandalone()
+                && values.listenAddress == null
+                && values.advertisedAddress == null
+                && values.roles.byClient().isEmpty();
+        this.roles = values.roles.byClient().isEmpty() && plaintextLoopback && !isolated
                 ? ClientAccess.admins(ClientAccess.ANY_CLIENT)
                 : values.roles;
     }
 
     /**
-     * Returns a builder. With no other setting, the server runs alone on {@code 127.0.0.1:7001}, and accepts no joins.
+     * Returns a builder. With no other setting, the server runs alone on {@code 127.0.0.1:7001}, and refuses every peer
+     * and every client.
      *
      * <p>{@code directory}: where the server keeps its log and snapshots. It is the only required setting.
      */
@@ -227,6 +233,24 @@ public final class ServerSettings {
     /** Whether the server runs alone, because it has neither initial members nor seeds. */
     boolean isStandalone() {
         return initialMembers.isEmpty() && seeds.isEmpty();
+    }
+
+    /** Whether the settings name no address and no client, so that nobody has chosen to open the default port. */
+    boolean isIsolated() {
+        return isolated;
+    }
+
+    /** The check of a client's role. */
+    ClientAccess access() {
+        return !isolated
+                ? roles
+                : request -> {
+                    throw new FlotillaException.PermissionDenied("server " + id
+                            + " accepts no clients, because its settings name no address and no client; add the line"
+                            + " clients.admins = " + request.client()
+                            + ", or name it in clients.writers or clients.readers."
+                            + " Without TLS, every user of the server's machine can claim that name");
+                };
     }
 
     static boolean isLoopback(String address) {
@@ -422,8 +446,8 @@ public final class ServerSettings {
 
         /**
          * {@code clients.readers}, {@code clients.writers} and {@code clients.admins}: lists of client names, in which
-         * {@code *} stands for all. Without any, every client is an administrator on plaintext loopback, and is refused
-         * otherwise.
+         * {@code *} stands for all. Without any, every client is refused, unless the settings name a plaintext loopback
+         * address, on which every client is an administrator.
          */
         public Builder roles(ClientAccess.Roles clients) {
             roles = Objects.requireNonNull(clients, "clients");

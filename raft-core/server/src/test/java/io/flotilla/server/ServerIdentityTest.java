@@ -1,11 +1,15 @@
 package io.flotilla.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.ClientAccess;
 import io.flotilla.ClusterGuard;
 import io.flotilla.ClusterId;
+import io.flotilla.FlotillaException;
 import io.flotilla.placement.Placement;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -51,7 +55,10 @@ class ServerIdentityTest {
             String after,
             @Nullable String refusal,
             @TempDir Path root) {
-        ServerSettings settings = ServerSettings.builder(root).id("own").build();
+        ServerSettings settings = ServerSettings.builder(root)
+                .id("own")
+                .listenAddress("127.0.0.1:7001")
+                .build();
         ServerRecord record = ServerRecord.of(settings, ServerRecord.Origin.NEW, null);
         ClusterId before = id(own);
         ServerIdentity identity =
@@ -100,7 +107,10 @@ class ServerIdentityTest {
         identity.admit(new ClusterGuard.Peer("peer", id("a2c"), true, true, true, false, false), true);
         identity.admit(new ClusterGuard.Peer("peer", id("a1c"), true, true, true, false, false), true);
 
-        ServerSettings settings = ServerSettings.builder(root).id("own").build();
+        ServerSettings settings = ServerSettings.builder(root)
+                .id("own")
+                .listenAddress("127.0.0.1:7001")
+                .build();
         ServerIdentity restarted = new ServerIdentity(settings, Objects.requireNonNull(ServerRecord.read(settings)));
 
         assertThat(restarted.id()).isEqualTo(id("a"));
@@ -157,7 +167,10 @@ class ServerIdentityTest {
     }
 
     private static ServerIdentity identityIn(Path root, String cluster) {
-        ServerSettings settings = ServerSettings.builder(root).id("own").build();
+        ServerSettings settings = ServerSettings.builder(root)
+                .id("own")
+                .listenAddress("127.0.0.1:7001")
+                .build();
         ServerRecord record = ServerRecord.of(settings, ServerRecord.Origin.NEW, null);
         return new ServerIdentity(
                 settings,
@@ -173,5 +186,30 @@ class ServerIdentityTest {
                                 ? base
                                 : base + "-" + text.charAt(1) + "-"
                                         + text.substring(2).repeat(16));
+    }
+
+    @Test
+    void serverThatNamesNoAddressAndNoClientRefusesEveryPeerAndClient(@TempDir Path root) {
+        ServerSettings settings = ServerSettings.builder(root).build();
+        ServerIdentity identity =
+                new ServerIdentity(settings, ServerRecord.of(settings, ServerRecord.Origin.NEW, null));
+        var connect = new ClientAccess.Request(
+                "ops", ClientAccess.Operation.CONNECT, ClientAccess.Role.READER, 0, "", ByteBuffer.allocate(0));
+
+        assertThat(identity.admit(new ClusterGuard.Peer("other", null, false, false, false, false, false), true))
+                .contains("accepts no peers");
+        assertThatThrownBy(() -> settings.access().check(connect))
+                .isInstanceOf(FlotillaException.PermissionDenied.class)
+                .hasMessageContaining("clients.admins = ops");
+        ServerSettings.builder(root)
+                .roles(ClientAccess.admins("ops"))
+                .build()
+                .access()
+                .check(connect);
+        ServerSettings.builder(root)
+                .listenAddress("127.0.0.1:7001")
+                .build()
+                .access()
+                .check(connect);
     }
 }
