@@ -228,7 +228,10 @@ final class ServerAgent {
 
     private PlacementConfig withThisServer(PlacementConfig config) {
         PlacementConfig.Host known = config.hosts().get(server.id());
-        return config.withHost(server.id(), server.ownEntry().withLeaving(known != null && known.leaving()));
+        PlacementConfig next =
+                config.withHost(server.id(), server.ownEntry().withLeaving(known != null && known.leaving()));
+        // After a separate update, placement would move copies to the new server instead of adding them.
+        return known == null ? withWantedReplicas(next) : next;
     }
 
     /** No server has a replica of such a group, so none would report it by itself. */
@@ -247,6 +250,10 @@ final class ServerAgent {
                 .map(time ->
                         stored.withBalancing(stored.balancing().withReplaceAfter(Duration.ofMillis(time.toMillis()))))
                 .orElse(stored);
+        return withWantedReplicas(config);
+    }
+
+    private PlacementConfig withWantedReplicas(PlacementConfig config) {
         int wanted = Math.min(server.settings().replicas(), Removals.staying(config.hosts()));
         return config.replicas() != 0 && config.replicas() < wanted ? config.withReplicas(wanted) : config;
     }
