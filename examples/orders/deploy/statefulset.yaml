@@ -14,7 +14,6 @@ data:
     directory = /data/server
     initial.members = orders-0=orders-0.orders:7001, orders-1=orders-1.orders:7001, orders-2=orders-2.orders:7001
     listen = 0.0.0.0:7001
-    bootstrap = manual
     replace.after = 30m
     monitor.listen = 0.0.0.0:7100
     tls.ca = /secret/ca.pem

@@ -11,6 +11,7 @@ import io.flotilla.transport.NettyTransportConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +19,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,7 +71,11 @@ public final class ServerSettings {
         this.advertisedAddress = firstOf(values.advertisedAddress, listed, values.listenAddress);
         this.listenAddress = firstOf(values.listenAddress, advertisedAddress, null);
         this.replicas = values.replicas;
-        this.bootstrap = values.bootstrap;
+        boolean isLocal = Stream.of(List.of(listenAddress, advertisedAddress), initialMembers.values(), seeds.values())
+                .flatMap(Collection::stream)
+                .allMatch(ServerSettings::isLoopback);
+        this.bootstrap =
+                Objects.requireNonNullElse(values.bootstrap, isLocal ? BootstrapMode.AUTO : BootstrapMode.MANUAL);
         this.monitorAddress = values.monitorAddress;
         this.electionTimeout = values.electionTimeout;
         this.replaceAfter = values.replaceAfter;
@@ -298,7 +304,7 @@ public final class ServerSettings {
         private Map<String, String> initialMembers = Map.of();
         private Map<String, String> seeds = Map.of();
         private int replicas = 3;
-        private BootstrapMode bootstrap = BootstrapMode.AUTO;
+        private @Nullable BootstrapMode bootstrap;
         private @Nullable String monitorAddress;
         private @Nullable Duration electionTimeout;
         private @Nullable Duration replaceAfter;
@@ -373,9 +379,9 @@ public final class ServerSettings {
         }
 
         /**
-         * {@code bootstrap}: {@code auto}, the default, or {@code manual}, with which empty directories form a cluster
-         * only on {@code flotilla init}. If {@code initial.members} lists only one server, that server needs the
-         * command in both modes.
+         * {@code bootstrap}: {@code auto}, or {@code manual}, with which empty directories form a cluster only on
+         * {@code flotilla init}. The default is {@code auto} only if all addresses of servers are on loopback. If
+         * {@code initial.members} lists only one server, that server needs the command in both modes.
          */
         public Builder bootstrap(BootstrapMode mode) {
             bootstrap = Objects.requireNonNull(mode, "mode");

@@ -120,4 +120,15 @@ class SettingsFileTest {
         Path file = Files.writeString(directory.resolve("server.conf"), text);
         return SettingsFile.read(file, "ORDERS_", environment).build();
     }
+
+    @Test
+    void bootstrapIsManualByDefaultOnceAnAddressIsNotLoopback() throws IOException {
+        assertThat(load(CLUSTER, Map.of()).bootstrap()).isEqualTo(ServerSettings.BootstrapMode.AUTO);
+        for (String line : List.of("listen = 0.0.0.0:7001", "advertise = a.test:7001", "seeds = c=10.0.0.3:7001")) {
+            String settings = CLUSTER + "insecure = true\n" + line;
+            assertThat(load(settings, Map.of()).bootstrap()).isEqualTo(ServerSettings.BootstrapMode.MANUAL);
+            assertThat(load(settings + "\nbootstrap = auto", Map.of()).bootstrap())
+                    .isEqualTo(ServerSettings.BootstrapMode.AUTO);
+        }
+    }
 }
