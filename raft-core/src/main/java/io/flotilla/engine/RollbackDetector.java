@@ -141,6 +141,11 @@ final class RollbackDetector implements LogWriter.Companion {
                 .anyMatch(hosts -> incarnations.hostsYetToPin(hosts).isEmpty());
     }
 
+    /** Whether a peer's handshake has named an earlier store of this host. */
+    synchronized boolean hasFormerStore() {
+        return formerStore != null;
+    }
+
     /** The persisted position of this host's store. */
     StorePoint position() {
         return history.position();

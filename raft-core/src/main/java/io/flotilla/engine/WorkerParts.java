@@ -118,7 +118,13 @@ final class WorkerParts {
         drainer = new Drainer(groups, timers, outbound, context.peers(), server);
         services = new WorkerServices(this);
         Lifecycle.Host host = new Lifecycle.Host(
-                config, context.limits(), context.random(), context.incarnations(), threads, context.events());
+                config,
+                context.limits(),
+                context.random(),
+                context.incarnations(),
+                context.peers().addresses(),
+                threads,
+                context.events());
         lifecycle =
                 new Lifecycle(host, timers, groups, starting, writes, services, snapshotScheduler, counters, router);
         snapshotFetcher = new SnapshotFetcher(
@@ -139,11 +145,7 @@ final class WorkerParts {
                 new InitialMemberStarts(lifecycle, deletion, context.peers(), context.events(), timers, outbound);
         groupLists = new GroupLists(context.incarnations(), context.events(), timers, outbound);
         bootstrapQueries = new BootstrapQueries(number, firstRequestId, context.peers(), timers, outbound);
-        bootstrapChecks = new BootstrapChecks(
-                lifecycle,
-                memberStarts,
-                bootstrapQueries,
-                context.incarnations().peerGroups());
+        bootstrapChecks = new BootstrapChecks(lifecycle, memberStarts, bootstrapQueries, context.peers());
         conflicts = new BootstrapConflicts(groups, lifecycle, timers, outbound);
         removalProbe = new RemovalProbe(context.links().transport(), groups, outbound);
         records = new RecordWrites(writes, services);

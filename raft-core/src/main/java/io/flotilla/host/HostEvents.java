@@ -199,6 +199,16 @@ public final class HostEvents implements GroupEvents {
     }
 
     @Override
+    public void onBootstrappedAlone(long groupId) {
+        engine.join().onBootstrapped(groupId, List.of());
+    }
+
+    @Override
+    public boolean isRefusedAsWiped() {
+        return engine.join().isRefusedAsWiped();
+    }
+
+    @Override
     public Map<String, Integer> leaderCounts() {
         Map<String, Integer> counts = new TreeMap<>();
         registry.all().forEach(handle -> counts.merge(handle.leader().hostId(), 1, Integer::sum));

@@ -141,6 +141,14 @@ public final class AddressBook {
         return configured.containsKey(hostId) || placed.containsKey(hostId);
     }
 
+    /** The other hosts that are {@linkplain #isConfigured configured}, in ascending order. */
+    public synchronized List<String> configuredPeers() {
+        SortedSet<String> hosts = new TreeSet<>(configured.keySet());
+        hosts.addAll(placed.keySet());
+        hosts.remove(ownHostId);
+        return List.copyOf(hosts);
+    }
+
     /** Whether a host {@link #isConfigured}, or was a member of a local group and has not been forgotten. */
     public synchronized boolean contains(String hostId) {
         return isConfigured(hostId) || members.containsKey(hostId);

@@ -2,9 +2,11 @@ package io.flotilla.engine.lifecycle;
 
 import io.flotilla.codec.HostMessage.BootstrapAnswer;
 import io.flotilla.codec.HostMessage.BootstrapQuery;
-import io.flotilla.engine.identity.PeerGroups;
+import io.flotilla.engine.identity.AddressBook;
+import io.flotilla.engine.identity.Peers;
 import io.flotilla.engine.worker.Control;
 import io.flotilla.engine.worker.GroupEvents;
+import io.flotilla.model.Membership;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
 import java.util.ArrayDeque;
@@ -25,6 +27,10 @@ import org.slf4j.LoggerFactory;
  * <li>A host that is down is skipped, unless it last reported another group with the id ({@link GroupLists}).
  * </ul>
  *
+ * <p>A group's only initial member has no other member that could notice a lost disk. So it asks every configured
+ * peer, and is deleted if one has run any group with its id: had this store run that group, the replica would not be
+ * empty. No peer is skipped while peers refuse this host as wiped.
+ *
  * <p>Safety argument. The check only delays or deletes a replica that is not active, and a query changes nothing on the
  * host that answers. A deleted replica was in term 1 with only its bootstrap entry, so it has neither voted nor
  * acknowledged an entry, and its tombstone keeps it from starting again.
@@ -33,7 +39,7 @@ public final class BootstrapChecks {
     private static final Logger LOG = LoggerFactory.getLogger(BootstrapChecks.class);
     private static final int RETRIES_PER_SECOND = 1024;
 
-    /** The check of one replica. Each round asks all other initial members. */
+    /** The check of one replica. Each round asks all other initial members, or else all peers. */
     private final class Check implements BootstrapQueries.Question {
         final Control.Start start;
         final BootstrapQuery.Group group;
@@ -60,7 +66,10 @@ public final class BootstrapChecks {
 
         @Override
         public void onAnswer(String host, BootstrapAnswer.@Nullable Known known) {
-            if (known != null && known.groupUid() != group.groupUid() && !otherGroupHasRun) {
+            if (known != null && known.hasRun() && known.groupUid() == group.groupUid() && isNewSoleMember(start)) {
+                otherGroupHasRun = true;
+                obstacle = "host " + host + " has run group " + group.groupId() + " with an earlier store of this host";
+            } else if (known != null && known.groupUid() != group.groupUid() && !otherGroupHasRun) {
                 otherGroupHasRun = known.hasRun();
                 obstacle = "host " + host + " has a conflicting group " + group.groupId() + ", with members "
                         + known.members() + ", which was not bootstrapped from this replica's initial members "
@@ -76,9 +85,17 @@ public final class BootstrapChecks {
 
         @Override
         public void onHostDown(String host) {
-            if (obstacle == null && (required.contains(host) || peerGroups.contains(host, group.groupId()))) {
+            if (obstacle == null
+                    && (required.contains(host)
+                            || peers.incarnations().peerGroups().contains(host, group.groupId()))) {
                 obstacle = "host " + host + " had another group " + group.groupId()
                         + " and does not answer, so start that host";
+            } else if (obstacle == null
+                    && isNewSoleMember(start)
+                    && lifecycle.events().isRefusedAsWiped()) {
+                obstacle = "peers know this host with an earlier store, so host " + host
+                        + " does not say whether it has group " + group.groupId()
+                        + "; open this host with joining(true)";
             }
             onSettled();
         }
@@ -99,22 +116,25 @@ public final class BootstrapChecks {
 
     private final InitialMemberStarts memberStarts;
     private final BootstrapQueries queries;
-    private final PeerGroups peerGroups;
+    private final Peers peers;
     /** The checks whose last round has failed, oldest first. */
     private final ArrayDeque<Check> failed = new ArrayDeque<>(0);
 
     public BootstrapChecks(
-            Lifecycle lifecycle, InitialMemberStarts memberStarts, BootstrapQueries queries, PeerGroups peerGroups) {
+            Lifecycle lifecycle, InitialMemberStarts memberStarts, BootstrapQueries queries, Peers peers) {
 
         this.lifecycle = lifecycle;
 
         this.memberStarts = memberStarts;
         this.queries = queries;
-        this.peerGroups = peerGroups;
+        this.peers = peers;
     }
 
     /** Whether the replica is an initial member with peers, and its log shows no sign that it was ever active. */
-    static boolean isNeeded(Control.Start start, GroupEvents events) {
+    static boolean isNeeded(Control.Start start, GroupEvents events, AddressBook addresses) {
+        if (isNewSoleMember(start)) {
+            return !addresses.configuredPeers().isEmpty();
+        }
         InitialState state = start.start();
         if (start.waitFor().isEmpty() || state.hardState().vote() != 0) {
             return false;
@@ -124,6 +144,20 @@ public final class BootstrapChecks {
         }
         GroupEvents.Origin origin = events.originOf(start.handle().config().groupId());
         return origin != null && origin.imported();
+    }
+
+    /**
+     * Whether the replica would bootstrap an empty group alone. A group of the registry does not count, because the
+     * registry has checked its id.
+     */
+    public static boolean isNewSoleMember(Control.Start start) {
+        InitialState state = start.start();
+        Membership members = start.handle().membership();
+        return members.members().size() == 1
+                && members.isPlain()
+                && state.hardState().vote() == 0
+                && state.terms().firstIndex() == 1
+                && isEmpty(state);
     }
 
     private static boolean isEmpty(InitialState state) {
@@ -142,8 +176,13 @@ public final class BootstrapChecks {
         if (check.isCurrent()) {
             check.obstacle = null;
             check.otherGroupHasRun = false;
-            check.unanswered = check.start.waitFor().size();
-            check.start.waitFor().forEach(host -> queries.add(host, check));
+            List<String> hosts =
+                    isNewSoleMember(check.start) ? peers.addresses().configuredPeers() : check.start.waitFor();
+            check.unanswered = hosts.size();
+            hosts.forEach(host -> queries.add(host, check));
+            if (hosts.isEmpty()) {
+                decide(check); // the peers' addresses have been removed
+            }
         }
     }
 
@@ -161,8 +200,10 @@ public final class BootstrapChecks {
             handle.publishRefusal(reason);
             memberStarts.delete(handle);
         } else {
-            String reason = check.obstacle + ". The initial members of a group cannot be edited: stop and delete the"
-                    + " replicas that were started with the wrong ones, and add their hosts with addMember";
+            String reason = isNewSoleMember(check.start) && lifecycle.events().isRefusedAsWiped()
+                    ? check.obstacle
+                    : check.obstacle + ". The initial members of a group cannot be edited: stop and delete the"
+                            + " replicas that were started with the wrong ones, and add their hosts with addMember";
             if (lifecycle.onRefused(check.group.groupId(), reason)) {
                 lifecycle.groupLog().warn(LOG, check.group.groupId(), handle.key() + " waits: " + reason);
             }

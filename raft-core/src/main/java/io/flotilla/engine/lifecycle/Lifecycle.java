@@ -4,6 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.engine.identity.AddressBook;
 import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.engine.log.PendingWrites;
 import io.flotilla.engine.routing.RequestRouter;
@@ -73,6 +74,7 @@ public final class Lifecycle {
             InternalLimits limits,
             RandomSource random,
             PeerIncarnations incarnations,
+            AddressBook addresses,
             HostThreads threads,
             GroupEvents events) {}
 
@@ -134,6 +136,10 @@ public final class Lifecycle {
                 snapshotScheduler,
                 this::startInstallingReplica,
                 router);
+    }
+
+    GroupEvents events() {
+        return host.events();
     }
 
     GroupLog groupLog() {
@@ -244,14 +250,18 @@ public final class Lifecycle {
     }
 
     private void checkOrActivate(Control.Start start) {
-        if (fenced != null || !BootstrapChecks.isNeeded(start, host.events())) {
+        if (fenced != null || !BootstrapChecks.isNeeded(start, host.events(), host.addresses())) {
             onChecked(start);
             return;
         }
         starting.addWaiting(start);
         if (!isChecking(start)) {
             start.handle()
-                    .publishPhase(ReplicaPhase.CHECKING, "waiting: asking the other initial members about the group");
+                    .publishPhase(
+                            ReplicaPhase.CHECKING,
+                            "waiting: asking the "
+                                    + (start.waitFor().isEmpty() ? "configured peers" : "other initial members")
+                                    + " about the group");
             unchecked.add(start);
         }
     }
@@ -281,6 +291,9 @@ public final class Lifecycle {
             writes.add(pins.initialStores()
                     .recordAcceptance(
                             groupId, handle.groupUid(), handle.membership(), pins.ownHostId(), pins.ownStore()));
+        }
+        if (BootstrapChecks.isNewSoleMember(start)) {
+            host.events().onBootstrappedAlone(groupId);
         }
         activate(start);
     }

@@ -102,6 +102,14 @@ public interface GroupEvents {
     /** Reports that an initial member is deleted while it waits for the others. Called on the step worker. */
     default void onBootstrapAbandoned(long groupId) {}
 
+    /** Reports that a group's only initial member becomes active for the first time. Called on the step worker. */
+    default void onBootstrappedAlone(long groupId) {}
+
+    /** Whether a peer knows an earlier store of this host, which has not asked to join. */
+    default boolean isRefusedAsWiped() {
+        return false;
+    }
+
     /**
      * Reports a removal notice or an invitation for a group whose replica has failed or is not running. Called on the
      * step worker.

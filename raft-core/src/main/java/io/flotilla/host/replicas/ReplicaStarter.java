@@ -13,6 +13,7 @@ import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.identity.RecordKeys;
+import io.flotilla.engine.lifecycle.BootstrapChecks;
 import io.flotilla.engine.lifecycle.DamageMarks;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.runtime.MemoryShares;
@@ -148,7 +149,8 @@ public final class ReplicaStarter {
         }
         GroupRecord record = prepared.entry.group;
         CurrentMembers.ofStopped(prepared.entry).forEach(engine.network().addresses()::onMembership);
-        if (needsAcceptance(record)) {
+        // A new sole member counts only after its check, so that the peers can still accept this store and answer.
+        if (needsAcceptance(record) && !BootstrapChecks.isNewSoleMember(prepared.command)) {
             engine.onBootstrapped(group.groupId(), otherHosts(record.initialMembership()));
         }
         return prepared;

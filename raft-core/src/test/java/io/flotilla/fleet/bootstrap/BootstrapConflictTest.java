@@ -61,7 +61,14 @@ class BootstrapConflictTest {
     @Test
     void emptySingleMemberGroupYieldsInAConflict() {
         runFirstTwo();
-        awaitFailed(startThird());
+        List.of(1, 2).forEach(peer -> sim.mute(3, peer));
+        NodeHost third = startThird();
+        sim.await(third.ready(1, Fleet.TIMEOUT));
+        for (String peer : List.of("h1", "h2")) {
+            stage.setLoss("h3", peer, 0);
+            stage.setLoss(peer, "h3", 0);
+        }
+        awaitFailed(third);
         assertThat(sim.await(sim.propose(1, 1, "goes on")).value()).isEqualTo(1);
         NodeHost leader = sim.host(sim.leaderOf(1, 1));
         assertThat(stage.runUntil(() -> leader.status().contains("host h3 has a conflicting group 1"), 5_000))

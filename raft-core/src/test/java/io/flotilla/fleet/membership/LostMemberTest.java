@@ -13,6 +13,7 @@ import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
 import io.flotilla.sim.Stage;
 import io.flotilla.testkit.CounterMachine;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
@@ -199,7 +200,11 @@ class LostMemberTest {
             fleet.host(host).startReplica(GroupConfig.founding(2, host, Fleet.MEMBERS), CounterMachine.factory());
         }
         fleet.await(fleet.propose(1, 2, "first"));
+        stage.partition(List.of("h3"), List.of("h1", "h2")); // otherwise their answers would prevent the conflict
         fleet.host(3).startReplica(GroupConfig.founding(2, 1, Map.of(1L, "h3")), CounterMachine.factory());
+        fleet.await(fleet.propose(3, 2, "other"));
+        stage.heal();
+        stage.runFor(3_000);
 
         assertThat(fleet.failure(fleet.host(1).addMember(2, "h3", "", TIMEOUT)))
                 .isInstanceOf(FlotillaException.InvalidRequest.class)

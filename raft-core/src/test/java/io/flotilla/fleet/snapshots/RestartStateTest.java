@@ -100,8 +100,11 @@ class RestartStateTest {
         sim.await(sim.host(1).addMember(1, "h2", "", Fleet.MEDIUM));
         stage.crash("h1");
         stage.wipe("h1");
+        stage.crash("h2"); // a peer that is up would prevent the bootstrap
 
         stage.start("h1").startReplica(ALONE, CounterMachine.factory());
+        sim.await(sim.host(1).ready(1, Fleet.TIMEOUT));
+        stage.start("h2").startReplica(GroupConfig.joining(1), CounterMachine.factory());
         stage.runFor(3_000);
         assertThat(sim.host(1).health().live()).isFalse();
 

@@ -1,0 +1,82 @@
+package io.flotilla.fleet.bootstrap;
+
+import static io.flotilla.fleet.Fleet.COMMAND;
+import static io.flotilla.fleet.Fleet.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.NodeHost;
+import io.flotilla.Outcome;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.fleet.Fleet;
+import io.flotilla.statemachine.StateMachineKind;
+import io.flotilla.testkit.CounterMachine;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A group's only initial member asks its peers before it serves. */
+@Tag("slow")
+class SoleMemberTest {
+    private static GroupConfig alone(long group) {
+        return GroupConfig.founding(group, 1, Map.of(1L, "h1"));
+    }
+
+    @Test
+    void wipedSoleMemberNeverServesAndJoinsItsGroup() {
+        Fleet fleet = new Fleet(StateMachineKind.IN_MEMORY).create(1, 1);
+        fleet.await(fleet.host(1).addMember(1, "h2", "", TIMEOUT));
+        fleet.await(fleet.host(1).addMember(1, "h3", "", TIMEOUT));
+        fleet.write(1);
+        fleet.crash(1);
+        fleet.stage.wipe("h1");
+
+        fleet.stage.start("h1").startReplica(alone(1), fleet.factory("h1", 1));
+        var early = fleet.host(1)
+                .propose(1, COMMAND, TIMEOUT)
+                .handle((result, failure) -> result == null ? 0 : result.value());
+
+        assertThat(fleet.await(early)).as("the count of an empty group").isNotEqualTo(1);
+        fleet.stage.runFor(5_000);
+        assertThat(fleet.host(1).groups().recorded()).isEmpty();
+        fleet.await(fleet.host(2).addMember(1, "h1", "", TIMEOUT));
+        long count = fleet.write(2).value();
+        assertThat(fleet.count(1)).isEqualTo(count);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void wipedSoleMemberWithoutAResolverNeverServes(boolean joining) {
+        Fleet fleet = Fleet.unstarted(1, 0, false);
+        fleet.stage.configure((host, config) -> config.joining(joining));
+        fleet.startAll();
+        fleet.host(1).startReplica(alone(1), CounterMachine.factory());
+        fleet.host(2).startReplica(GroupConfig.joining(1), CounterMachine.factory());
+        fleet.await(fleet.host(1).addMember(1, "h2", "", TIMEOUT));
+        fleet.write(1);
+        fleet.crash(1);
+        fleet.stage.wipe("h1");
+
+        NodeHost wiped = fleet.stage.start("h1");
+        wiped.startReplica(alone(1), CounterMachine.factory());
+
+        assertThat(fleet.failure(wiped.propose(1, COMMAND, Fleet.MEDIUM))).isInstanceOf(FlotillaException.class);
+        assertThat(wiped.status()).doesNotContain("second cluster");
+        assertThat(wiped.groups().recorded()).as("it waits until it may ask").hasSize(joining ? 0 : 1);
+    }
+
+    @Test
+    void peerThatIsDownDelaysOnlyTheFirstStart() {
+        Fleet fleet = Fleet.unstarted(1, 0, false);
+        NodeHost host = fleet.stage.start("h1");
+
+        host.startReplica(alone(1), CounterMachine.factory());
+        fleet.assertFails(host.ready(1, Fleet.SHORT), FlotillaException.DeadlineExceeded.class, Outcome.NOT_APPLIED);
+        fleet.await(host.ready(1, Fleet.MEDIUM));
+
+        host.startReplica(alone(2), CounterMachine.factory());
+        fleet.await(host.ready(2, Fleet.SHORT));
+    }
+}
