@@ -27,6 +27,11 @@ public record ConsistencyReport(
                 .toList();
     }
 
+    /** Returns whether more than half of all replicas, including those without a hash, share one hash. */
+    public boolean hasMajority() {
+        return 2 * (hashes.size() - divergent().size()) > hashes.size() + failures.size();
+    }
+
     /** Returns whether every replica was hashed and all hashes are equal. */
     public boolean isConsistent() {
         return failures.isEmpty() && divergent().isEmpty();

@@ -11,6 +11,7 @@ import io.flotilla.model.CorruptBlockException;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryCursor;
 import io.flotilla.model.EntryKind;
+import io.flotilla.replica.Divergence;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.EngineThreads;
 import io.flotilla.request.Futures;
@@ -91,6 +92,9 @@ public final class HostReads implements Reads {
         ReplicaHandle handle = requests.requireFullReplica(groupId);
         if (handle.isStuck()) {
             throw new FlotillaException.Unavailable(Outcome.NOT_APPLIED, handle.statusText(), null);
+        }
+        if (handle.isDivergent()) {
+            throw Divergence.refusal(handle.key());
         }
         try {
             return handle.machine().lookup(query);

@@ -96,6 +96,7 @@ public final class ReplicaHandle {
     /** Whether the state machine was left unopened for an entry that the log has since dropped. */
     private volatile boolean openable;
 
+    private volatile Divergence divergence = new Divergence();
     private volatile boolean declinesLeadership;
 
     private volatile boolean failedForSpace;
@@ -354,6 +355,16 @@ public final class ReplicaHandle {
         return machine.damage().reason() != null;
     }
 
+    /** Whether the state is known to differ from that of a majority; see {@link Divergence}. */
+    public boolean isDivergent() {
+        return divergence.isFound();
+    }
+
+    /** Shares the mark that outlasts this run of the replica. Call before the replica starts. */
+    public void setDivergence(Divergence mark) {
+        divergence = mark;
+    }
+
     public void declineLeadership() {
         declinesLeadership = true;
     }
@@ -361,7 +372,7 @@ public final class ReplicaHandle {
     /** Whether another voter should lead, because of the state or its store, or as the application has said. */
     boolean shouldNotLead() {
         StateHome home = machine.home();
-        return declinesLeadership || isDamaged() || (home != null && home.storeRefusal() != null);
+        return declinesLeadership || isDamaged() || isDivergent() || (home != null && home.storeRefusal() != null);
     }
 
     /** Whether the state is in a shared store that refuses writes, so that the next entry fails this replica. */

@@ -78,10 +78,7 @@ final class ReplicaAudit {
                 .toList();
     }
 
-    /**
-     * A rebuild copies the leader's state. So the advice names only replicas that are known to differ from the
-     * majority.
-     */
+    /** The advice names only replicas that are known to differ from the majority, whose state a rebuild copies. */
     private static String describe(long group, List<String> servers) {
         return servers.isEmpty()
                 ? "no state is known to have a majority, so rebuild none. Start all servers, and run flotilla check"
@@ -168,8 +165,7 @@ final class ReplicaAudit {
         long group = report.groupId();
         List<String> known = differences.getOrDefault(group, List.of());
         List<String> divergent = report.divergent();
-        int replicas = report.hashes().size() + report.failures().size();
-        boolean hasMajority = 2 * (report.hashes().size() - divergent.size()) > replicas;
+        boolean hasMajority = report.hasMajority();
         if (!divergent.isEmpty()) {
             differences.put(group, hasMajority ? divergent : report.failures().isEmpty() ? List.of() : known);
         } else if (report.isConsistent()

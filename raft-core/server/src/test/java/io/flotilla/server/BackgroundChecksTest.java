@@ -55,10 +55,11 @@ class BackgroundChecksTest {
             assertThat(cluster.admin().status(TIMEOUT).isHealthy()).isFalse();
 
             for (String id : IDS) {
-                if (cluster.server(id).health().problems().toString().contains("differ")) {
+                if (cluster.server(id).health().problems().toString().contains("group 1 differ")) {
                     cluster.stop(id);
                     start(cluster, id, Duration.ofSeconds(1));
-                    assertThat(cluster.server(id).health().problems()).anyMatch(line -> line.contains("differ"));
+                    assertThat(cluster.server(id).health().problems())
+                            .anyMatch(line -> line.contains("group 1 differ"));
                 }
             }
             cluster.miscounting.clear();
@@ -139,7 +140,7 @@ class BackgroundChecksTest {
     private static List<String> differences(TestCluster cluster) {
         return cluster.running().stream()
                 .flatMap(id -> cluster.server(id).health().problems().stream().map(line -> id + ": " + line))
-                .filter(line -> line.contains("differ"))
+                .filter(line -> line.contains("the replicas of group"))
                 .toList();
     }
 }

@@ -30,6 +30,7 @@ import io.flotilla.host.calls.HostCallRouter;
 import io.flotilla.host.calls.HostSessions;
 import io.flotilla.host.calls.RequestIntake;
 import io.flotilla.host.consistency.ConsistencyChecks;
+import io.flotilla.host.consistency.Verdicts;
 import io.flotilla.host.gateway.ClientGateway;
 import io.flotilla.host.gateway.GatewayContext;
 import io.flotilla.host.monitor.ConditionReporter;
@@ -232,7 +233,14 @@ public final class HostAssembly {
                 lifecycle,
                 calls,
                 inactiveMembers,
-                new ConsistencyChecks(engine.network(), engine.threads(), engine.health(), requests, calls, hostCalls),
+                new ConsistencyChecks(
+                        engine.network(),
+                        engine.threads(),
+                        engine.health(),
+                        requests,
+                        calls,
+                        hostCalls,
+                        new Verdicts(engine, catalog, replicas, hostCalls)),
                 creator,
                 recovery.rebuilds,
                 this::groupRegistry);

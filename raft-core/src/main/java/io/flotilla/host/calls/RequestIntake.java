@@ -227,13 +227,14 @@ public final class RequestIntake implements RequestPort {
         return !lifecycle.isClosed() && engine.health().failure() == null;
     }
 
-    /** Whether this host has a full replica of the group that can apply commands, or waits to join it. */
+    /** Whether this host has a full replica of the group that can answer reads, or waits to join it. */
     public boolean hasData(long groupId) {
         ReplicaHandle handle = replicas.member(groupId);
         return handle == null
                 ? lifecycle.slots.isLocal(groupId)
                 : !handle.isWitness()
                         && !handle.awaitsUpgrade()
+                        && !handle.isDivergent()
                         && !handle.status().isQuarantined();
     }
 
@@ -242,6 +243,7 @@ public final class RequestIntake implements RequestPort {
         ReplicaHandle handle = replicas.member(groupId);
         return handle != null
                 && handle.status().isActive()
+                && !handle.isDivergent()
                 && handle.membership().voters().containsKey(handle.config().replicaId());
     }
 

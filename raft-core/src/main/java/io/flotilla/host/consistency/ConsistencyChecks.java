@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Both sides of {@link io.flotilla.Groups#checkConsistency}. The coordinator tells each replica a random token,
- * proposes a {@linkplain Markers marker} with that token, and collects the hashes. Thread safe.
+ * proposes a {@linkplain Markers marker} with that token, collects the hashes, and announces the {@link Verdicts}.
+ * Thread safe.
  */
 public final class ConsistencyChecks {
     /** The service that registers a check on a replica's host. Request: group id, token and timeout in nanoseconds. */
@@ -70,6 +71,7 @@ public final class ConsistencyChecks {
     private final RequestIntake requests;
     private final GroupCalls calls;
     private final HostCallRouter hosts;
+    private final Verdicts verdicts;
     /** The checks in progress on this host, by token. Guarded by {@code this}. */
     private final Map<Long, Probe> probes = new TreeMap<>();
 
@@ -79,13 +81,15 @@ public final class ConsistencyChecks {
             EngineHealth health,
             RequestIntake requests,
             GroupCalls calls,
-            HostCallRouter hosts) {
+            HostCallRouter hosts,
+            Verdicts verdicts) {
         this.network = network;
         this.threads = threads;
         this.health = health;
         this.requests = requests;
         this.calls = calls;
         this.hosts = hosts;
+        this.verdicts = verdicts;
         hosts.register(EXPECT, this::registerCheck);
         hosts.register(COLLECT, this::collect);
     }
@@ -124,7 +128,8 @@ public final class ConsistencyChecks {
                                     hosts.call(host, COLLECT, token, timeUntil(deadlineNs))))));
                     return Futures.allSettled(answers.values());
                 })
-                .thenApply(all -> report(groupId, answers));
+                .thenApply(all -> report(groupId, answers))
+                .thenCompose(report -> verdicts.announce(report, membership).thenApply(told -> report));
     }
 
     private static ConsistencyReport report(long groupId, Map<String, CompletableFuture<Hash>> answers) {

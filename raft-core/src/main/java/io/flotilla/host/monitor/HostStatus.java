@@ -10,6 +10,7 @@ import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.host.replicas.ReplicaLifecycle;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
+import io.flotilla.replica.Divergence;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ReplicaStatus;
 import io.flotilla.replica.ServingState;
@@ -213,6 +214,9 @@ public record HostStatus(
                     + "); check the disk, and call Groups.rebuild on this host");
         } else if (saveProblem != null) {
             lines.add(handle.key() + " " + saveProblem);
+        }
+        if (handle.isDivergent()) {
+            lines.add(Divergence.describe(handle.key()));
         }
         handle.machine().warnings().forEach(warning -> lines.add(handle.key() + " " + warning));
     }

@@ -18,6 +18,7 @@ import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.raft.InitialState;
+import io.flotilla.replica.Divergence;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.rsm.TimerState;
 import io.flotilla.snapshot.SnapshotNames;
@@ -60,6 +61,9 @@ public final class ReplicaCatalog {
     /** What is needed to start one replica. Changed only by the thread that is starting or stopping the replica. */
     public static final class Entry {
         public final GroupRecord group;
+
+        public final Divergence divergence = new Divergence();
+
         /** The replica's settings, without the initial members. */
         public volatile GroupConfig settings;
 

@@ -578,6 +578,7 @@ public final class ReplicaStarter {
         unread.clear(entry, handle.machine());
         unread.watch(entry, handle.machine());
         handle.restoreRetainedLog(entry.retainedLog);
+        handle.setDivergence(entry.divergence);
         LogSize applied = catalog.store().sizeOf(entry.key(), handle.machine().appliedIndex());
         TimerState timers = handle.machine().timers();
         if (timers != null) {

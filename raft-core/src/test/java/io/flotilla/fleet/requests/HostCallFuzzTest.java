@@ -20,6 +20,7 @@ class HostCallFuzzTest {
             "groups.bootstrap",
             "check.expect",
             "check.collect",
+            "check.verdict",
             "member.inactive",
             "member.deleted",
             "member.states",

@@ -59,6 +59,11 @@ class EpisodeTest {
     }
 
     @Test
+    void divergentReplicaReachesNobody() {
+        forEachSeed(4 * SEEDS, DivergentReplica::run);
+    }
+
+    @Test
     void rollingRestartCostsNoQuorum() {
         forEachSeed(RollingRestart::run);
     }

@@ -47,7 +47,8 @@ public final class Episodes {
             new Row(4, 3, single("an absent host", AbsentHost::run)),
             new Row(8, 6, List.of(new Entry("episode with a restored cluster", RestoredCluster::run))),
             new Row(8, 7, kinds(LinkEpisode.Kind.values(), LinkEpisode::run)),
-            new Row(8, 7, single("a witness and a drain", WitnessDrain::run)));
+            new Row(8, 7, single("a witness and a drain", WitnessDrain::run)),
+            new Row(4, 0, single("a divergent replica", DivergentReplica::run)));
 
     private Episodes() {}
 

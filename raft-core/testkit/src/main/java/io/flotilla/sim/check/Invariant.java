@@ -104,7 +104,8 @@ public enum Invariant {
             "groups that do not depend on a lasting snapshot fault keep serving, gain members and compact their logs"),
     RUNNING_CLIENTS("during a lasting fault, a running client soon writes, reads and receives whatever a new one does"),
     EDITED_MEMBERS_REFUSED("edited initial members start no second group, and do not stop the running one"),
-    SLOW_READS("a slow query is repeated only after a fault, leaves a failed leader, and takes turns with commands");
+    SLOW_READS("a slow query is repeated only after a fault, leaves a failed leader, and takes turns with commands"),
+    MINORITY_IS_SILENT("after a check, no read, export or new replica gets a state that differs from the majority's");
 
     private final String sentence;
 
