@@ -64,6 +64,11 @@ class EpisodeTest {
     }
 
     @Test
+    void growthKeepsAllCopies() {
+        forEachSeed(Growth::run);
+    }
+
+    @Test
     void rollingRestartCostsNoQuorum() {
         forEachSeed(RollingRestart::run);
     }

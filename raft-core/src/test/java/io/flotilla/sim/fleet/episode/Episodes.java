@@ -48,7 +48,8 @@ public final class Episodes {
             new Row(8, 6, List.of(new Entry("episode with a restored cluster", RestoredCluster::run))),
             new Row(8, 7, kinds(LinkEpisode.Kind.values(), LinkEpisode::run)),
             new Row(8, 7, single("a witness and a drain", WitnessDrain::run)),
-            new Row(4, 0, single("a divergent replica", DivergentReplica::run)));
+            new Row(4, 0, single("a divergent replica", DivergentReplica::run)),
+            new Row(4, 1, single("a growing cluster", Growth::run)));
 
     private Episodes() {}
 
