@@ -107,13 +107,13 @@ public final class ClusterClient implements GroupCaller, AutoCloseable {
 
     /** {@inheritDoc} It waits while the group has no leader, and ends with {@code Stopped} when this client closes. */
     @Override
-    public Flow.Publisher<LogEntry> subscribe(long groupId, long fromIndex) {
-        return client.subscribe(groupId, fromIndex);
+    public Flow.Publisher<LogEntry> subscribe(long groupId, LogPosition from) {
+        return client.subscribe(groupId, from);
     }
 
     @Override
-    public CompletableFuture<Long> nextIndex(long groupId, Duration timeout) {
-        return client.nextIndex(groupId, timeout);
+    public CompletableFuture<LogPosition> endPosition(long groupId, Duration timeout) {
+        return client.endPosition(groupId, timeout);
     }
 
     /**

@@ -354,7 +354,7 @@ public abstract sealed class FlotillaException extends RuntimeException {
         }
     }
 
-    /** The requested log entries have been compacted. */
+    /** The requested log entries have been compacted, or a repair or a restore has replaced their history. */
     public static final class LogCompacted extends FlotillaException {
         private final long firstIndex;
 
@@ -368,7 +368,19 @@ public abstract sealed class FlotillaException extends RuntimeException {
             this.firstIndex = firstIndex;
         }
 
-        /** Returns the first index that the log still had. */
+        /** For a position whose history is replaced. */
+        public LogCompacted(long groupId, LogPosition replaced) {
+            super(
+                    Outcome.NOT_APPLIED,
+                    "the position at index " + replaced.nextIndex() + " is not in the log of group " + groupId
+                            + ", because a repair or a restore has replaced its history, or it is another group's;"
+                            + " get the end position, read the state, and subscribe from there",
+                    null,
+                    false);
+            this.firstIndex = 0;
+        }
+
+        /** Returns the first index that the log still had; 0 if its history was replaced. */
         public long firstIndex() {
             return firstIndex;
         }

@@ -4,6 +4,8 @@ import io.flotilla.client.ManagedSessions;
 import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
 import io.flotilla.config.Limits;
+import io.flotilla.raft.Repair;
+import io.flotilla.request.Futures;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
@@ -50,10 +52,22 @@ public interface GroupCaller {
     CompletableFuture<byte @Nullable []> queryWithLease(long groupId, byte[] query, Duration timeout);
 
     /** Returns a publisher of the commands that a group has executed; see {@link Reads#subscribe}. */
-    Flow.Publisher<LogEntry> subscribe(long groupId, long fromIndex);
+    Flow.Publisher<LogEntry> subscribe(long groupId, LogPosition from);
 
-    /** Returns the index from which to {@link #subscribe} to new commands only; see {@link Reads#nextIndex}. */
-    CompletableFuture<Long> nextIndex(long groupId, Duration timeout);
+    /** Returns the position from which to {@link #subscribe} to new commands only; see {@link Reads#endPosition}. */
+    CompletableFuture<LogPosition> endPosition(long groupId, Duration timeout);
+
+    /**
+     * Returns the position from which to {@link #subscribe} to the commands after a proposal. Call it when the proposal
+     * has completed: the result names only its term, so this asks the group for the rest of its history.
+     *
+     * @return fails like {@link #endPosition}
+     */
+    default CompletableFuture<LogPosition> positionAfter(long groupId, ProposalResult result, Duration timeout) {
+        return Futures.map(
+                endPosition(groupId, timeout),
+                end -> new LogPosition(result.index() + 1, end.incarnation(), Repair.historyOf(result.term())));
+    }
 
     /** Returns the size in bytes above which this caller refuses every command and query. */
     default int maxMessageBytes() {

@@ -45,17 +45,19 @@ public final class GroupClient<C, Q, R> {
      * An applied command.
      *
      * @param index its log index, for {@link GroupClient#readAtIndex}
+     * @param term the term of its log entry, for {@link GroupClient#positionAfter}
      * @param result the state machine's result
      */
-    public record Applied<R>(long index, R result) {}
+    public record Applied<R>(long index, long term, R result) {}
 
     /**
      * A command that the group has executed, from {@link GroupClient#subscribe}.
      *
      * @param index its log index
      * @param command the decoded command
+     * @param nextPosition the position from which a subscription continues after this command
      */
-    public record Executed<C>(long index, C command) {}
+    public record Executed<C>(long index, C command, LogPosition nextPosition) {}
 
     private GroupClient(GroupCaller host, long groupId, GroupCodec<C, Q, R> codec) {
         this.host = Objects.requireNonNull(host, "host");
@@ -175,17 +177,22 @@ public final class GroupClient<C, Q, R> {
     }
 
     /**
-     * Returns a publisher of the executed commands from {@code fromIndex}; see {@link Reads#subscribe}. A command that
+     * Returns a publisher of the executed commands from a position; see {@link Reads#subscribe}. A command that
      * cannot be decoded ends the subscription with {@link FlotillaException.InvalidRequest}, which names its index.
      */
-    public Flow.Publisher<Executed<C>> subscribe(long fromIndex) {
-        Flow.Publisher<LogEntry> entries = host.subscribe(groupId, fromIndex);
+    public Flow.Publisher<Executed<C>> subscribe(LogPosition from) {
+        Flow.Publisher<LogEntry> entries = host.subscribe(groupId, from);
         return subscriber -> entries.subscribe(new DecodingSubscriber(subscriber));
     }
 
-    /** Returns the index from which to {@link #subscribe} to new commands only; see {@link Reads#nextIndex}. */
-    public CompletableFuture<Long> nextIndex(Duration timeout) {
-        return host.nextIndex(groupId, timeout);
+    /** Returns the position from which to {@link #subscribe} to new commands only; see {@link Reads#endPosition}. */
+    public CompletableFuture<LogPosition> endPosition(Duration timeout) {
+        return host.endPosition(groupId, timeout);
+    }
+
+    /** Returns the position after a command of this group; see {@link GroupCaller#positionAfter}. */
+    public CompletableFuture<LogPosition> positionAfter(Applied<?> applied, Duration timeout) {
+        return host.positionAfter(groupId, new ProposalResult(applied.index(), applied.term(), 0, null), timeout);
     }
 
     private NodeHost local(String call) {
@@ -245,7 +252,7 @@ public final class GroupClient<C, Q, R> {
 
     private Applied<R> decodeApplied(ProposalResult result) {
         try {
-            return new Applied<>(result.index(), decode(result.data()));
+            return new Applied<>(result.index(), result.term(), decode(result.data()));
         } catch (Throwable e) { // even an Error must complete the future
             throw new FlotillaException.ResultUnavailable("the command was applied at index " + result.index()
                     + " of group " + groupId + ", but its result cannot be decoded: " + e
@@ -298,7 +305,7 @@ public final class GroupClient<C, Q, R> {
                         e));
                 return;
             }
-            target.onNext(new Executed<>(entry.index(), command));
+            target.onNext(new Executed<>(entry.index(), command, entry.nextPosition()));
         }
 
         @Override

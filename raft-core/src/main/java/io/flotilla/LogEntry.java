@@ -10,9 +10,11 @@ package io.flotilla;
  * @param command the proposed bytes, owned by the caller; empty unless the entry is a command
  * @param sessionId the session of a {@link Type#SESSION_COMMAND}; otherwise 0
  * @param sequence the session command's sequence number; otherwise 0
+ * @param nextPosition the position from which a subscription continues after this entry
  */
 @SuppressWarnings("ArrayRecordComponent") // documented above
-public record LogEntry(long index, long term, Type type, byte[] command, long sessionId, long sequence) {
+public record LogEntry(
+        long index, long term, Type type, byte[] command, long sessionId, long sequence, LogPosition nextPosition) {
     /** The kinds of log entry. */
     public enum Type {
         /** A command that the state machine has applied. */

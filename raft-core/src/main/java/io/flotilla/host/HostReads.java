@@ -2,8 +2,10 @@ package io.flotilla.host;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.LogEntry;
+import io.flotilla.LogPosition;
 import io.flotilla.Outcome;
 import io.flotilla.Reads;
+import io.flotilla.codec.LogFetch;
 import io.flotilla.codec.SessionEntry;
 import io.flotilla.host.calls.GroupCalls;
 import io.flotilla.host.calls.RequestIntake;
@@ -36,16 +38,23 @@ public final class HostReads implements Reads {
     private final RequestIntake requests;
     private final GroupCalls calls;
     private final LogDb store;
+    private final LogPositions positions;
     private final Subscriptions subscriptions;
 
     /** The methods of {@link Reads} that the package {@code subscription} implements. */
     public interface Subscriptions {
-        Flow.Publisher<LogEntry> subscribe(long groupId, long fromIndex);
+        Flow.Publisher<LogEntry> subscribe(long groupId, LogPosition from);
 
-        CompletableFuture<Long> nextIndex(long groupId, Duration timeout);
+        CompletableFuture<LogPosition> endPosition(long groupId, Duration timeout);
     }
 
-    public HostReads(RequestIntake requests, GroupCalls calls, LogDb store, Subscriptions subscriptions) {
+    public HostReads(
+            RequestIntake requests,
+            GroupCalls calls,
+            LogDb store,
+            LogPositions positions,
+            Subscriptions subscriptions) {
+        this.positions = positions;
         this.requests = requests;
         this.calls = calls;
         this.store = store;
@@ -116,7 +125,8 @@ public final class HostReads implements Reads {
         long high = handle.machine().appliedIndex() + 1;
         List<LogEntry> entries = List.of();
         if (fromIndex >= handle.firstIndex()) {
-            if (fromIndex >= high) {
+            LogPosition from = positions.at(handle, fromIndex);
+            if (fromIndex >= high || from == null) {
                 return List.of();
             }
             try {
@@ -125,7 +135,7 @@ public final class HostReads implements Reads {
                     EntryBlock joined = new RunReader(store, handle.key(), List.of()).join(blocks.get(0));
                     blocks = joined == null ? List.of() : List.of(joined);
                 }
-                entries = entries(blocks, fromIndex, high, maxBytes);
+                entries = entries(blocks, from, high, maxBytes);
             } catch (LogDbException | CorruptBlockException e) {
                 throw new FlotillaException.Unavailable(
                         Outcome.NOT_APPLIED, handle.key() + " cannot read its log: " + e.getMessage(), e);
@@ -141,10 +151,10 @@ public final class HostReads implements Reads {
     }
 
     /**
-     * Copies the entries {@code [low, high)}, up to {@code maxBytes} as in {@link Reads#log}. Stops before the tail of
+     * Copies the entries {@code [from, high)}, up to {@code maxBytes} as in {@link Reads#log}. Stops before the tail of
      * a large command.
      */
-    public static List<LogEntry> entries(List<EntryBlock> blocks, long low, long high, int maxBytes) {
+    public static List<LogEntry> entries(List<EntryBlock> blocks, LogPosition from, long high, int maxBytes) {
         List<LogEntry> entries = new ArrayList<>();
         EntryCursor cursor = new EntryCursor();
         long bytes = 0;
@@ -155,10 +165,10 @@ public final class HostReads implements Reads {
             EntryBlock block = stored.decompress();
             cursor.wrap(block);
             while (cursor.next() && cursor.index() < high) {
-                if (cursor.index() < low) {
+                if (cursor.index() < from.nextIndex()) {
                     continue;
                 }
-                LogEntry entry = entry(block, cursor);
+                LogEntry entry = entry(block, cursor, LogFetch.withIndex(from, cursor.index() + 1));
                 bytes += sizeOf(entry);
                 if (bytes > maxBytes && !entries.isEmpty()) {
                     return entries;
@@ -174,13 +184,19 @@ public final class HostReads implements Reads {
         return ENTRY_OVERHEAD_BYTES + entry.command().length;
     }
 
-    private static LogEntry entry(EntryBlock block, EntryCursor cursor) {
+    private static LogEntry entry(EntryBlock block, EntryCursor cursor, LogPosition next) {
         byte[] bytes = block.bytes();
         int start = cursor.payloadOffset();
         int end = start + cursor.contentLength();
         if (EntryKind.isCommand(cursor.kind())) {
             return new LogEntry(
-                    cursor.index(), block.term(), LogEntry.Type.COMMAND, Arrays.copyOfRange(bytes, start, end), 0, 0);
+                    cursor.index(),
+                    block.term(),
+                    LogEntry.Type.COMMAND,
+                    Arrays.copyOfRange(bytes, start, end),
+                    0,
+                    0,
+                    next);
         }
         if (EntryKind.isSession(cursor.kind())
                 && SessionEntry.operation(bytes, start, end - start) == SessionEntry.COMMAND) {
@@ -190,10 +206,11 @@ public final class HostReads implements Reads {
                     LogEntry.Type.SESSION_COMMAND,
                     Arrays.copyOfRange(bytes, start + SessionEntry.HEADER_LENGTH, end),
                     SessionEntry.sessionId(bytes, start),
-                    SessionEntry.sequence(bytes, start));
+                    SessionEntry.sequence(bytes, start),
+                    next);
         }
         LogEntry.Type type = cursor.kind() == EntryKind.MEMBERSHIP ? LogEntry.Type.MEMBERSHIP : LogEntry.Type.INTERNAL;
-        return new LogEntry(cursor.index(), block.term(), type, new byte[0], 0, 0);
+        return new LogEntry(cursor.index(), block.term(), type, new byte[0], 0, 0, next);
     }
 
     @Override
@@ -202,12 +219,12 @@ public final class HostReads implements Reads {
     }
 
     @Override
-    public Flow.Publisher<LogEntry> subscribe(long groupId, long fromIndex) {
-        return subscriptions.subscribe(groupId, fromIndex);
+    public Flow.Publisher<LogEntry> subscribe(long groupId, LogPosition from) {
+        return subscriptions.subscribe(groupId, Objects.requireNonNull(from, "from"));
     }
 
     @Override
-    public CompletableFuture<Long> nextIndex(long groupId, Duration timeout) {
-        return subscriptions.nextIndex(groupId, timeout);
+    public CompletableFuture<LogPosition> endPosition(long groupId, Duration timeout) {
+        return subscriptions.endPosition(groupId, timeout);
     }
 }

@@ -4,6 +4,7 @@ import static io.flotilla.progress.Deployment.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.LogEntry;
+import io.flotilla.LogPosition;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.StubMachine;
@@ -39,7 +40,7 @@ class SkippedWorkTest {
                 hosts.until("a sync starts", () -> machine.syncing, 10_000);
             }
             Collector collector = new Collector();
-            hosts.host(1).reads().subscribe(1, 1).subscribe(collector);
+            hosts.host(1).reads().subscribe(1, LogPosition.START).subscribe(collector);
             hosts.until("a sync starts", () -> machine.syncing, 10_000);
             hosts.until("the sync ends", () -> !machine.syncing, 10_000);
             long firstIndex = hosts.host(1).info(1).firstIndex();

@@ -313,7 +313,8 @@ class FeaturesTest {
     void deletionsAndExpiryAddFewLogEntries() {
         cluster.bootstrap();
         var shards = TypedShards.of(cluster.on("h1").withRetention(Duration.ofSeconds(1)), Scripts.CODEC);
-        long before = cluster.await(cluster.stage.host("h1").nextIndex(FIRST, TIMEOUT));
+        long before = cluster.await(cluster.stage.host("h1").endPosition(FIRST, TIMEOUT))
+                .nextIndex();
 
         IntStream.range(0, 1_000).forEach(i -> {
             var unused = shards.propose("k" + i, "id", new Script("index t;timer put_a 600000;emit e"), TIMEOUT);
@@ -323,7 +324,9 @@ class FeaturesTest {
 
         assertThat(events).hasSize(1_000);
         assertThat(hidden().get(0).requestIds()).isZero();
-        assertThat(cluster.await(cluster.stage.host("h1").nextIndex(FIRST, TIMEOUT)) - before)
+        assertThat(cluster.await(cluster.stage.host("h1").endPosition(FIRST, TIMEOUT))
+                                .nextIndex()
+                        - before)
                 .isBetween(1_000L, 1_100L);
     }
 

@@ -137,7 +137,7 @@ class ShardsTest {
                 shards.keys(null, 1, TIMEOUT),
                 shards.resize(3, TIMEOUT),
                 shards.confirmSurvivors(List.of("h1"), TIMEOUT),
-                web.nextIndex(FIRST, TIMEOUT),
+                web.endPosition(FIRST, TIMEOUT),
                 web.query(FIRST, Opcode.PAGE.toBytes(), TIMEOUT),
                 web.propose(FIRST, new Step.Fence(99).encode(), TIMEOUT),
                 web.propose(Shards.MAP_GROUP, Opcode.REPLACE.toBytes(), TIMEOUT))) {

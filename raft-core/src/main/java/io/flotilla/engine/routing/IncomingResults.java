@@ -69,8 +69,7 @@ final class IncomingResults {
     /** Reserves memory for a result. Returns null on success, and otherwise the error. */
     private @Nullable FlotillaException tryAdmit(Request request, String fromHost, int total) {
         // A subscriber must get every committed command, whatever its host's setting.
-        boolean isFetch =
-                request instanceof HostCallRequest call && call.service().equals(LogFetch.SERVICE);
+        boolean isFetch = request instanceof HostCallRequest call && LogFetch.isService(call.service());
         int maxBytes = isFetch ? LogFetch.LARGE_BYTES : limits.maxResultBytes();
         if (total > maxBytes) {
             return new FlotillaException.PayloadTooBig("the result has " + total + " bytes, but this host accepts "

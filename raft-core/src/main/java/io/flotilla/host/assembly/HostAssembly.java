@@ -18,6 +18,7 @@ import io.flotilla.host.GroupCallServer;
 import io.flotilla.host.HostEvents;
 import io.flotilla.host.HostGroups;
 import io.flotilla.host.HostReads;
+import io.flotilla.host.LogPositions;
 import io.flotilla.host.balance.LeaderBalancer;
 import io.flotilla.host.bootstrap.BootstrapGuard;
 import io.flotilla.host.bootstrap.BootstrapService;
@@ -51,6 +52,7 @@ import io.flotilla.host.replicas.MachineOpener;
 import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.host.replicas.ReplicaJoins;
 import io.flotilla.host.replicas.ReplicaLifecycle;
+import io.flotilla.host.subscription.CommandReader;
 import io.flotilla.host.subscription.HostSubscriptions;
 import io.flotilla.placement.Placement;
 import io.flotilla.replica.ReplicaHandle;
@@ -143,9 +145,17 @@ public final class HostAssembly {
             this.copies = new Copies(engine.network().incarnations(), replicas, lifecycle, this::placement);
             this.recovery = createRecovery(events, resolver);
             this.groups = createGroups(creator);
+            LogPositions positions = new LogPositions(config.clusterGuard());
             this.subscriptions = new HostSubscriptions(
-                    network, engine.threads(), replicas, requests, calls, hostCalls, groups, store);
-            this.reads = new HostReads(requests, calls, store, subscriptions);
+                    network,
+                    engine.threads(),
+                    replicas,
+                    requests,
+                    calls,
+                    hostCalls,
+                    groups,
+                    new CommandReader(store, positions));
+            this.reads = new HostReads(requests, calls, store, positions, subscriptions);
             this.condition = new ConditionReporter(engine, replicas);
             this.stateDisks = new StateDiskWatch(engine, lifecycle.directories, replicas);
             this.status =

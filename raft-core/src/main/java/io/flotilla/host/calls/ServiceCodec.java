@@ -1,6 +1,7 @@
 package io.flotilla.host.calls;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.LogPosition;
 import io.flotilla.model.ReplicaKey;
 import java.io.ByteArrayOutputStream;
 import java.nio.BufferUnderflowException;
@@ -18,6 +19,9 @@ public record ServiceCodec<T>(Function<T, byte[]> encoder, Function<ByteBuffer, 
     public static final ServiceCodec<Boolean> BOOLEAN = oneOf(List.of(false, true));
     public static final ServiceCodec<ReplicaKey> REPLICA = new ServiceCodec<>(
             key -> longs(key.groupId(), key.replicaId()), in -> new ReplicaKey(in.getLong(), in.getLong()));
+
+    public static final ServiceCodec<LogPosition> POSITION =
+            new ServiceCodec<>(LogPosition::toBytes, in -> LogPosition.fromBytes(remaining(in)));
 
     /** One byte: the value's position in {@code values}. */
     public static <T> ServiceCodec<T> oneOf(List<T> values) {

@@ -3,12 +3,12 @@ package io.flotilla.host.client;
 import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
 import io.flotilla.LogEntry;
+import io.flotilla.LogPosition;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
 import io.flotilla.client.Session;
 import io.flotilla.codec.GroupCall;
-import io.flotilla.codec.LogFetch;
 import io.flotilla.config.ClientConfig;
 import io.flotilla.engine.runtime.JvmFlags;
 import io.flotilla.engine.runtime.SplitMixRandom;
@@ -163,16 +163,15 @@ public final class ClientAssembly {
         return SessionOpener.open(requests, groupId, token, Request.timeoutNs(timeout));
     }
 
-    public Flow.Publisher<LogEntry> subscribe(long groupId, long fromIndex) {
-        LogFetch from = new LogFetch(groupId, fromIndex, 0, 0);
+    public Flow.Publisher<LogEntry> subscribe(long groupId, LogPosition from) {
+        Objects.requireNonNull(from, "from");
         return subscriptions.publisher(
                 groupId,
-                fromIndex,
-                (onCommands, onError) -> new RemoteCommands(requests, loop, from, onCommands, onError));
+                (onCommands, onError) -> new RemoteCommands(requests, loop, groupId, from, onCommands, onError));
     }
 
-    public CompletableFuture<Long> nextIndex(long groupId, Duration timeout) {
-        var service = ClientServices.NEXT_INDEX;
+    public CompletableFuture<LogPosition> endPosition(long groupId, Duration timeout) {
+        var service = ClientServices.END_POSITION;
         byte[] question = service.requests().encoder().apply(groupId);
         HostCallRequest request = new HostCallRequest("", service.name(), question, Request.timeoutNs(timeout));
         requests.offer(new RemoteCall(request, RemoteCall.Kind.GROUP, groupId));

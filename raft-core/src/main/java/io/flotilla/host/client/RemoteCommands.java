@@ -2,7 +2,7 @@ package io.flotilla.host.client;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.LogEntry;
-import io.flotilla.Outcome;
+import io.flotilla.LogPosition;
 import io.flotilla.codec.LogFetch;
 import io.flotilla.engine.flow.Timings;
 import io.flotilla.engine.runtime.TaskLoop;
@@ -26,10 +26,10 @@ final class RemoteCommands implements CommandSource {
     private final Consumer<List<LogEntry>> onCommands;
     private final Consumer<FlotillaException> onError;
 
-    private long nextIndex;
+    private LogPosition position;
     private int nextBytes;
-    /** The incarnation of the group; 0 until a replica has answered. */
-    private long groupUid;
+    /** Whether a replica has answered. */
+    private boolean found;
 
     private int failures;
     private boolean cancelled;
@@ -37,13 +37,14 @@ final class RemoteCommands implements CommandSource {
     RemoteCommands(
             ClientIntake requests,
             TaskLoop loop,
-            LogFetch from,
+            long groupId,
+            LogPosition from,
             Consumer<List<LogEntry>> onCommands,
             Consumer<FlotillaException> onError) {
         this.requests = requests;
         this.loop = loop;
-        this.groupId = from.groupId();
-        this.nextIndex = from.fromIndex();
+        this.groupId = groupId;
+        this.position = from;
         this.onCommands = onCommands;
         this.onError = onError;
     }
@@ -54,7 +55,7 @@ final class RemoteCommands implements CommandSource {
             return;
         }
         int waitMs = (int) Math.min(LogFetch.MAX_WAIT_MS, ATTEMPTS_PER_POLL * requests.attemptTimeoutNs() / 1_000_000);
-        LogFetch fetch = new LogFetch(groupId, nextIndex, waitMs, Math.max(1, nextBytes));
+        LogFetch fetch = new LogFetch(groupId, position, waitMs, Math.max(1, nextBytes), LogFetch.Format.POSITION);
         long timeoutNs = waitMs * 1_000_000L + requests.attemptTimeoutNs();
         HostCallRequest request = new HostCallRequest("", ClientServices.FETCH.name(), fetch.encode(), timeoutNs);
         request.setSpareNs(Timings.transferAllowanceNs(LogFetch.LARGE_BYTES) * 10);
@@ -74,14 +75,12 @@ final class RemoteCommands implements CommandSource {
         if (batch.commands().isEmpty() || !batch.leaderHost().isEmpty()) {
             requests.router.routes.onLeaderNamed(poll, batch.leaderHost());
         }
-        if (batch.compacted()) {
-            onError.accept(new FlotillaException.LogCompacted(groupId, nextIndex, batch.nextIndex()));
-        } else if (groupUid != 0 && batch.groupUid() != 0 && batch.groupUid() != groupUid) {
-            onError.accept(new FlotillaException.Unavailable(
-                    Outcome.NOT_APPLIED, "another group has the id " + groupId + " now; subscribe again", null));
+        FlotillaException gap = batch.error(groupId, position);
+        if (gap != null) {
+            onError.accept(gap);
         } else {
-            groupUid = groupUid != 0 ? groupUid : batch.groupUid();
-            nextIndex = batch.nextIndex();
+            found |= batch.groupUid() != 0;
+            position = batch.next();
             nextBytes = batch.nextBytes();
             if (batch.commands().isEmpty()) {
                 fetch();
@@ -93,7 +92,7 @@ final class RemoteCommands implements CommandSource {
 
     private void onFailure(FlotillaException cause) {
         if (RetryRules.isPermanent(cause)
-                || (cause instanceof FlotillaException.UnknownGroup && groupUid == 0)
+                || (cause instanceof FlotillaException.UnknownGroup && !found)
                 || !requests.canRoute(groupId)) {
             onError.accept(cause);
         } else {

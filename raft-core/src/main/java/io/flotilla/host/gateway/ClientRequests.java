@@ -34,6 +34,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -48,8 +49,10 @@ final class ClientRequests {
             ClientServices.CLUSTER.name(),
             ClientServices.NAME.name(),
             ClientServices.LEADER.name(),
+            ClientServices.END_POSITION.name(),
             ClientServices.NEXT_INDEX.name(),
-            ClientServices.FETCH.name());
+            ClientServices.FETCH.name(),
+            ClientServices.INDEX_FETCH.name());
 
     /** Receives the end of a request, once and on any thread. */
     interface Reply {
@@ -246,18 +249,14 @@ final class ClientRequests {
                                 timeout -> directory.leader(groupId, timeout.toNanos()))
                         .start(timeoutNs(call));
             });
+        } else if (service.equals(ClientServices.END_POSITION.name())) {
+            return serveLogEnd(ClientServices.END_POSITION, client, call, reply, host.subscriptions()::endPosition);
         } else if (service.equals(ClientServices.NEXT_INDEX.name())) {
-            return serve(ClientServices.NEXT_INDEX, call, groupId -> {
-                checkForGroup(client, Operation.SUBSCRIBE, groupId, NO_PAYLOAD);
-                return new LeaderWait<>(
-                                host.requests(),
-                                groupId,
-                                reply,
-                                timeout -> host.subscriptions().nextIndex(groupId, timeout))
-                        .start(timeoutNs(call));
-            });
-        } else if (service.equals(ClientServices.FETCH.name())) {
-            return serve(ClientServices.FETCH, call, (LogFetch fetch) -> {
+            return serveLogEnd(ClientServices.NEXT_INDEX, client, call, reply, host.subscriptions()::nextIndex);
+        } else if (service.equals(ClientServices.FETCH.name()) || service.equals(ClientServices.INDEX_FETCH.name())) {
+            var format =
+                    service.equals(ClientServices.FETCH.name()) ? ClientServices.FETCH : ClientServices.INDEX_FETCH;
+            return serve(format, call, (LogFetch fetch) -> {
                 checkForGroup(client, Operation.SUBSCRIBE, fetch.groupId(), NO_PAYLOAD);
                 return host.subscriptions().fetchForClient(fetch, reply::ifAbandoned);
             });
@@ -269,6 +268,19 @@ final class ClientRequests {
         }
         check(new ClientAccess.Request(client, Operation.CALL, role, 0, service, ByteBuffer.wrap(call.request())));
         return host.hostCalls().callForClient(service, call.request(), timeout(call));
+    }
+
+    private <R> CompletableFuture<byte[]> serveLogEnd(
+            HostService<Long, R> service,
+            String client,
+            HostRequest.CallHost call,
+            Reply reply,
+            BiFunction<Long, Duration, CompletableFuture<R>> end) {
+        return serve(service, call, groupId -> {
+            checkForGroup(client, Operation.SUBSCRIBE, groupId, NO_PAYLOAD);
+            return new LeaderWait<>(host.requests(), groupId, reply, timeout -> end.apply(groupId, timeout))
+                    .start(timeoutNs(call));
+        });
     }
 
     private static <Q, R> CompletableFuture<byte[]> serve(

@@ -2,6 +2,7 @@ package io.flotilla.host.subscription;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.LogEntry;
+import io.flotilla.LogPosition;
 import io.flotilla.codec.LogFetch;
 import io.flotilla.engine.runtime.TaskLoop;
 import java.util.List;
@@ -20,7 +21,7 @@ final class ClientFetch {
     ClientFetch(SubscriptionContext host, LogFetch request) {
         this.host = host;
         this.request = request;
-        this.fetcher = new LogFetcher(host, request.groupId(), request.fromIndex(), this::answer, this::onError);
+        this.fetcher = new LogFetcher(host, request.groupId(), request.from(), this::answer, this::onError);
     }
 
     CompletableFuture<LogFetch.Batch> start() {
@@ -29,7 +30,7 @@ final class ClientFetch {
             host.loop().cancel(timeout);
             fetcher.cancel();
         });
-        fetcher.continueForClient(request.maxBytes());
+        fetcher.continueForClient(request);
         fetcher.fetch();
         return result;
     }
@@ -57,7 +58,10 @@ final class ClientFetch {
 
     private void onError(FlotillaException cause) {
         if (cause instanceof FlotillaException.LogCompacted compacted) {
-            result.complete(new LogFetch.Batch(0, compacted.firstIndex(), 0, true, "", List.of()));
+            boolean replaced = compacted.firstIndex() == 0;
+            LogPosition next = replaced ? request.from() : LogFetch.withIndex(request.from(), compacted.firstIndex());
+            result.complete(new LogFetch.Batch(
+                    0, next, 0, replaced ? LogFetch.Gap.REPLACED : LogFetch.Gap.COMPACTED, "", List.of()));
         } else {
             result.completeExceptionally(cause);
         }

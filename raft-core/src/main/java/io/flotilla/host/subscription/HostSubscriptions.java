@@ -3,21 +3,23 @@ package io.flotilla.host.subscription;
 import io.flotilla.FlotillaException;
 import io.flotilla.Groups;
 import io.flotilla.LogEntry;
+import io.flotilla.LogPosition;
 import io.flotilla.Outcome;
 import io.flotilla.codec.LogFetch;
 import io.flotilla.engine.HostNetwork;
 import io.flotilla.engine.runtime.HostThreads;
 import io.flotilla.engine.runtime.TaskLoop;
 import io.flotilla.host.HostReads;
+import io.flotilla.host.LogPositions;
 import io.flotilla.host.calls.GroupCalls;
 import io.flotilla.host.calls.HostCallRouter;
 import io.flotilla.host.calls.RequestIntake;
 import io.flotilla.host.replicas.LocalReplicas;
+import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.Futures;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.request.Request;
 import io.flotilla.rsm.ReplicaMachine;
-import io.flotilla.spi.LogDb;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -36,6 +38,7 @@ public final class HostSubscriptions implements HostReads.Subscriptions {
 
     private final SubscriptionContext host;
     private final HostThreads threads;
+    private final LogPositions positions;
     private final Semaphore remoteFetches = new Semaphore(MAX_REMOTE_FETCHES);
     private final OpenSubscriptions open;
 
@@ -47,7 +50,7 @@ public final class HostSubscriptions implements HostReads.Subscriptions {
             GroupCalls calls,
             HostCallRouter hostCalls,
             Groups groups,
-            LogDb store) {
+            CommandReader reader) {
         TaskLoop loop = new TaskLoop("subscriptions", network.clock(), threads::startAgent);
         this.host = new SubscriptionContext(
                 network.hostId(),
@@ -57,21 +60,22 @@ public final class HostSubscriptions implements HostReads.Subscriptions {
                 hostCalls,
                 groups,
                 loop,
-                new LogServer(loop, requests, store),
+                new LogServer(loop, requests, reader),
                 new FetchBudget(),
                 new SubscriberThreads(network.clock(), threads::startAgent, threads::startAgent));
         this.threads = threads;
+        this.positions = reader.positions();
         this.open = new OpenSubscriptions(loop, host.threads());
         hostCalls.register(LogFetcher.SERVICE, this::serveFetch);
-        hostCalls.register(RemoteNextIndex.SERVICE, this::serveNextIndex);
+        hostCalls.register(LogFetcher.INDEX_SERVICE, this::serveFetch);
+        hostCalls.register(RemoteLogEnd.POSITION, this::serveEnd);
+        hostCalls.register(RemoteLogEnd.INDEX, call -> Futures.map(serveEnd(call), LogPosition::nextIndex));
     }
 
     @Override
-    public Flow.Publisher<LogEntry> subscribe(long groupId, long fromIndex) {
+    public Flow.Publisher<LogEntry> subscribe(long groupId, LogPosition from) {
         return open.publisher(
-                groupId,
-                fromIndex,
-                (onCommands, onError) -> new LogFetcher(host, groupId, fromIndex, onCommands, onError));
+                groupId, (onCommands, onError) -> new LogFetcher(host, groupId, from, onCommands, onError));
     }
 
     /**
@@ -111,25 +115,39 @@ public final class HostSubscriptions implements HostReads.Subscriptions {
     }
 
     @Override
+    public CompletableFuture<LogPosition> endPosition(long groupId, Duration timeout) {
+        return host.requests().hasData(groupId)
+                ? localEnd(groupId, timeout)
+                : new RemoteLogEnd<>(host, groupId, RemoteLogEnd.POSITION).start(Request.timeoutNs(timeout));
+    }
+
+    /** As {@link #endPosition}, for a client of release 0.12. The leader may be of that release too. */
     public CompletableFuture<Long> nextIndex(long groupId, Duration timeout) {
-        if (host.requests().hasData(groupId)) {
-            return localNextIndex(groupId, timeout);
-        }
-        return new RemoteNextIndex(host, groupId).start(Request.timeoutNs(timeout));
+        return host.requests().hasData(groupId)
+                ? Futures.map(localEnd(groupId, timeout), LogPosition::nextIndex)
+                : new RemoteLogEnd<>(host, groupId, RemoteLogEnd.INDEX).start(Request.timeoutNs(timeout));
     }
 
-    private CompletableFuture<Long> localNextIndex(long groupId, Duration timeout) {
-        return Futures.<@Nullable Object, Long>map(
+    private CompletableFuture<LogPosition> localEnd(long groupId, Duration timeout) {
+        return Futures.<@Nullable Object, LogPosition>map(
                 host.calls().read(groupId, ReplicaMachine.APPLIED_INDEX_QUERY, ReadRequest.READ_INDEX, timeout),
-                applied -> (Long) Objects.requireNonNull(applied) + 1);
+                applied -> {
+                    ReplicaHandle replica = host.replicas().get(groupId);
+                    LogPosition end =
+                            replica == null ? null : positions.at(replica, (Long) Objects.requireNonNull(applied) + 1);
+                    if (end == null) {
+                        throw new FlotillaException.NoLeader(groupId); // the replica has been removed since the read
+                    }
+                    return end;
+                });
     }
 
-    private CompletableFuture<Long> serveNextIndex(RemoteNextIndex.Call call) {
+    private CompletableFuture<LogPosition> serveEnd(RemoteLogEnd.Call call) {
         long groupId = call.groupId();
         if (!host.requests().hasData(groupId)) {
             throw new FlotillaException.NoLeader(groupId);
         }
-        return localNextIndex(groupId, Duration.ofNanos(call.timeoutNs()));
+        return localEnd(groupId, Duration.ofNanos(call.timeoutNs()));
     }
 
     /** Fails all subscriptions. Waits up to {@code timeoutMs} for a log read, and as long for the subscribers. */

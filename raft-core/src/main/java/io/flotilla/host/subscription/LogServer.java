@@ -6,7 +6,6 @@ import io.flotilla.codec.LogFetch;
 import io.flotilla.engine.runtime.TaskLoop;
 import io.flotilla.host.calls.RequestIntake;
 import io.flotilla.replica.ReplicaHandle;
-import io.flotilla.spi.LogDb;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -29,10 +28,10 @@ final class LogServer {
     private final CommandReader reader;
     private final Map<ReplicaHandle, Watch> watches = new LinkedHashMap<>();
 
-    LogServer(TaskLoop loop, RequestIntake requests, LogDb store) {
+    LogServer(TaskLoop loop, RequestIntake requests, CommandReader reader) {
         this.loop = loop;
         this.requests = requests;
-        this.reader = new CommandReader(store);
+        this.reader = reader;
     }
 
     /** Starts a fetch. It fails if this host has no active full replica. Cancel the future only on the loop. */
@@ -118,8 +117,8 @@ final class LogServer {
             if (oversized != null && oversized.request.equals(request)) {
                 return oversized.response;
             }
-            LogFetch.Batch batch = reader.read(replica, request.fromIndex(), request.maxBytes());
-            if (batch.nextIndex() == request.fromIndex() && batch.nextBytes() > 0) {
+            LogFetch.Batch batch = reader.read(replica, request.from(), request.maxBytes());
+            if (batch.next().nextIndex() == request.from().nextIndex() && batch.nextBytes() > 0) {
                 oversized = new Oversized(request, batch);
             }
             return batch;
@@ -135,7 +134,10 @@ final class LogServer {
                 if (replaced) {
                     fetch.result.completeExceptionally(
                             new FlotillaException.Stopped(Outcome.NOT_APPLIED, replica.key() + " was restarted"));
-                } else if (timedOut || redirect || replica.machine().appliedIndex() >= request.fromIndex()) {
+                } else if (timedOut
+                        || redirect
+                        || replica.machine().appliedIndex() >= request.from().nextIndex()
+                        || reader.hasReplaced(replica, request.from())) {
                     fetch.result.complete(read(request));
                 }
             } catch (FlotillaException e) {

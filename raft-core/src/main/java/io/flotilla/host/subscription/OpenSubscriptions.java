@@ -25,10 +25,7 @@ public final class OpenSubscriptions {
     }
 
     /** Returns a publisher that creates a source for each subscriber. */
-    public Flow.Publisher<LogEntry> publisher(long groupId, long fromIndex, CommandSource.Factory source) {
-        if (fromIndex < 1) {
-            throw new FlotillaException.InvalidRequest("fromIndex must be at least 1, not " + fromIndex);
-        }
+    public Flow.Publisher<LogEntry> publisher(long groupId, CommandSource.Factory source) {
         return subscriber -> start(new LogSubscription(loop, threads, groupId, source, subscriber, this::onEnded));
     }
 

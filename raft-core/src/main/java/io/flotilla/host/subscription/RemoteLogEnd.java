@@ -1,6 +1,7 @@
 package io.flotilla.host.subscription;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.LogPosition;
 import io.flotilla.host.calls.HostService;
 import io.flotilla.host.calls.RetryLoop;
 import io.flotilla.host.calls.RetryRules;
@@ -8,23 +9,27 @@ import io.flotilla.host.calls.ServiceCodec;
 import io.flotilla.request.Futures;
 import java.time.Duration;
 
-/** Asks a group's leader for the next index, and retries across leader changes. */
-final class RemoteNextIndex extends RetryLoop<Long> {
-    /** Request: i64 group id, i64 timeout in nanoseconds. Response: i64 index. Big endian. */
-    static final HostService<Call, Long> SERVICE = new HostService<>(
-            "flotilla.log.next-index",
-            new ServiceCodec<>(
-                    call -> ServiceCodec.longs(call.groupId, call.timeoutNs),
-                    in -> new Call(in.getLong(), in.getLong())),
-            call -> ServiceCodec.LONG);
+/** Asks a group's leader where its log ends, and retries across leader changes. */
+final class RemoteLogEnd<R> extends RetryLoop<R> {
+    private static final ServiceCodec<Call> CALLS = new ServiceCodec<>(
+            call -> ServiceCodec.longs(call.groupId, call.timeoutNs), in -> new Call(in.getLong(), in.getLong()));
+
+    /** Request: i64 group id, i64 timeout in nanoseconds. Response: the bytes of a position. Big endian. */
+    static final HostService<Call, LogPosition> POSITION =
+            new HostService<>("flotilla.log.end", CALLS, ServiceCodec.POSITION);
+
+    /** As {@link #POSITION}, for the subscribers of release 0.12. Response: i64 index. */
+    static final HostService<Call, Long> INDEX = new HostService<>("flotilla.log.next-index", CALLS, ServiceCodec.LONG);
 
     record Call(long groupId, long timeoutNs) {}
 
     private final SubscriptionContext host;
+    private final HostService<Call, R> service;
 
-    RemoteNextIndex(SubscriptionContext host, long groupId) {
+    RemoteLogEnd(SubscriptionContext host, long groupId, HostService<Call, R> service) {
         super(host.requests(), groupId);
         this.host = host;
+        this.service = service;
     }
 
     /** The lookup retries by itself, so its failure is final. It also reports that this host is closed or disabled. */
@@ -43,7 +48,7 @@ final class RemoteNextIndex extends RetryLoop<Long> {
 
     private void ask(String leader, long timeoutNs) {
         var unused = host.hostCalls()
-                .call(leader, SERVICE, new Call(groupId, timeoutNs), Duration.ofNanos(timeoutNs))
+                .call(leader, service, new Call(groupId, timeoutNs), Duration.ofNanos(timeoutNs))
                 .whenComplete(this::onDone);
     }
 

@@ -15,6 +15,7 @@ import io.flotilla.GroupCaller;
 import io.flotilla.GroupClient;
 import io.flotilla.GroupCodec;
 import io.flotilla.LogEntry;
+import io.flotilla.LogPosition;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.client.SessionCommand;
@@ -77,7 +78,7 @@ class ClientCallsTest {
     void largeCommandsQueriesAndResultsArriveWhole() {
         byte[] large = new byte[MAX_BYTES];
         new Random(1).nextBytes(large);
-        var subscriber = new RecordingSubscriber<>(client.subscribe(1, 1), Long.MAX_VALUE);
+        var subscriber = new RecordingSubscriber<>(client.subscribe(1, LogPosition.START), Long.MAX_VALUE);
 
         assertThat(fleet.await(client.propose(1, large, TIMEOUT)).data()).isEqualTo(large);
         assertThat(fleet.await(client.query(1, large, TIMEOUT))).isEqualTo(large);
@@ -111,7 +112,7 @@ class ClientCallsTest {
     void subscriptionGetsEachCommandOnceAcrossAFailover() {
         service.write(client);
         var subscriber = new RecordingSubscriber<>(
-                client.subscribe(1, fleet.await(client.nextIndex(1, TIMEOUT))), Long.MAX_VALUE);
+                client.subscribe(1, fleet.await(client.endPosition(1, TIMEOUT))), Long.MAX_VALUE);
         List<Long> written = new ArrayList<>();
         for (int i = 0; i < 10; i++) {
             written.add(
@@ -142,7 +143,7 @@ class ClientCallsTest {
         } else {
             fleet.crash(3);
         }
-        var subscriber = new RecordingSubscriber<>(client.subscribe(1, 1), 1);
+        var subscriber = new RecordingSubscriber<>(client.subscribe(1, LogPosition.START), 1);
 
         fleet.until(() -> subscriber.error != null, memberHangs ? 20_000 : 10_000);
         assertThat(subscriber.error).isInstanceOf(FlotillaException.LogCompacted.class);
@@ -152,7 +153,7 @@ class ClientCallsTest {
     void closeEndsCallsAndSessionsButNotPreparedCommands() {
         service.write(client);
         SessionCommand prepared = fleet.await(client.sessions().prepare(1, COMMAND, TIMEOUT));
-        var subscriber = new RecordingSubscriber<>(client.subscribe(1, 1_000), 1);
+        var subscriber = new RecordingSubscriber<>(client.subscribe(1, LogPosition.ofIndex(1_000)), 1);
         var waiting = client.propose(99, COMMAND, TIMEOUT);
         long lastIndex = fleet.host(1).info(1).lastIndex();
 

@@ -4,6 +4,7 @@ import static io.flotilla.fleet.Fleet.COMMAND;
 import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.LogPosition;
 import io.flotilla.codec.ClientProtocol;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.LogFetch;
@@ -24,7 +25,7 @@ class ClientFetchFloodTest {
         Fleet fleet = service.fleet.create(2, 1);
         fleet.await(fleet.host(1).propose(2, COMMAND, TIMEOUT));
         RawClient raw = new RawClient(service);
-        byte[] fetch = new LogFetch(1, 1_000, 60_000, 1).encode();
+        byte[] fetch = new LogFetch(1, LogPosition.ofIndex(1_000), 60_000, 1, LogFetch.Format.INDEX).encode();
         HostRequest[] frame = new HostRequest[ClientProtocol.MAX_REQUESTS_PER_FRAME];
         Arrays.fill(frame, new HostRequest.CallHost(1, 60_000, "flotilla.client.fetch", fetch));
         for (int i = 0; i < 257; i++) {
@@ -36,8 +37,8 @@ class ClientFetchFloodTest {
                 5_000);
         service.stage.runFor(500);
 
-        var peer = new RecordingSubscriber<>(fleet.host(4).subscribe(2, 1), 1);
-        var client = new RecordingSubscriber<>(service.start("h1:1").client().subscribe(2, 1), 1);
+        var peer = new RecordingSubscriber<>(fleet.host(4).subscribe(2, LogPosition.START), 1);
+        var client = new RecordingSubscriber<>(service.start("h1:1").client().subscribe(2, LogPosition.START), 1);
 
         service.stage.runFor(2_000);
         assertThat(peer.items).hasSize(1);

@@ -2,9 +2,12 @@ package io.flotilla.fleet.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.LogEntry;
+import io.flotilla.LogPosition;
 import io.flotilla.codec.ClientProtocol;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostResponse;
+import io.flotilla.codec.LogFetch;
 import java.util.HexFormat;
 import org.junit.jupiter.api.Test;
 
@@ -36,6 +39,16 @@ class ClientFormatsTest {
     void nextIndexIsOneNumber() {
         long next = service.fleet.host(1).info(1).lastIndex() + 1;
         assertThat(call("next-index", GROUP_1)).isEqualTo(HEX.toHexDigits(next));
+    }
+
+    @Test
+    void clientWithABareIndexStillGetsItsCommands() {
+        long index = service.fleet.write(1).index();
+        LogFetch fetch = new LogFetch(1, LogPosition.ofIndex(index), 500, 1, LogFetch.Format.INDEX);
+
+        LogFetch.Batch batch = fetch.decodeBatch(HEX.parseHex(call("fetch", HEX.formatHex(fetch.encode()))));
+
+        assertThat(batch.commands()).extracting(LogEntry::index).containsExactly(index);
     }
 
     @Test

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.ClientAccess;
 import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
+import io.flotilla.LogPosition;
 import io.flotilla.Outcome;
 import io.flotilla.codec.ClientProtocol;
 import io.flotilla.codec.HostRequest;
@@ -157,7 +158,7 @@ class ClientIsolationTest {
     }
 
     private static byte[] waitingFetch() {
-        return new LogFetch(1, 1_000, 60_000, 1).encode();
+        return new LogFetch(1, LogPosition.ofIndex(1_000), 60_000, 1, LogFetch.Format.POSITION).encode();
     }
 
     private void complete(Runnable completion) {

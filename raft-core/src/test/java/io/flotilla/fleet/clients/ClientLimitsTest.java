@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
+import io.flotilla.LogPosition;
 import io.flotilla.codec.ClientProtocol;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
@@ -29,9 +30,9 @@ class ClientLimitsTest {
 
     @Test
     void callsPassTheSubscriptionsThatExceedTheWindow() {
-        long next = fleet.await(client.nextIndex(1, TIMEOUT));
+        long next = fleet.await(client.endPosition(1, TIMEOUT)).nextIndex();
         var subscribers = IntStream.range(0, 7_000)
-                .mapToObj(i -> new RecordingSubscriber<>(client.subscribe(1, next), 1))
+                .mapToObj(i -> new RecordingSubscriber<>(client.subscribe(1, LogPosition.ofIndex(next)), 1))
                 .toList();
         service.stage.runFor(1_000);
 

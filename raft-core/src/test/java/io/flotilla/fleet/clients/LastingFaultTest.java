@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
 import io.flotilla.LogEntry;
+import io.flotilla.LogPosition;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
@@ -105,7 +106,7 @@ class LastingFaultTest {
     @Test
     void subscriptionFailsWhenOnlyAStuckReplicaStillHasTheNextEntry() {
         ClusterClient client = service.start("h1:1").client();
-        long next = fleet.await(client.nextIndex(1, TIMEOUT));
+        long next = fleet.await(client.endPosition(1, TIMEOUT)).nextIndex();
         stage.runFor(1_000);
         inject(Fault.HANGS, "h3");
         service.write(client);
@@ -117,7 +118,7 @@ class LastingFaultTest {
                 IntStream.of(1, 2).allMatch(host -> fleet.host(host).info(1).firstIndex() > next + 2));
 
         var subscriber = new RecordingSubscriber<>(
-                client.subscribe(1, fleet.host(3).info(1).appliedIndex() + 1), 1);
+                client.subscribe(1, LogPosition.ofIndex(fleet.host(3).info(1).appliedIndex() + 1)), 1);
 
         fleet.until(() -> subscriber.error instanceof FlotillaException.LogCompacted);
     }
@@ -152,7 +153,7 @@ class LastingFaultTest {
         assertThat(host.info(1).replicaRole()).isEqualTo(ReplicaRole.QUARANTINED);
         assertThat(fleet.write(1).value()).isEqualTo(2);
         assertThat(fleet.await(host.query(1, Service.COUNT, TIMEOUT))).endsWith(2);
-        assertThat(fleet.await(host.nextIndex(1, TIMEOUT))).isPositive();
+        assertThat(fleet.await(host.endPosition(1, TIMEOUT)).nextIndex()).isPositive();
         assertThat(fleet.await(host.groups().membership(1, TIMEOUT))).isNotNull();
         fleet.assertFails(
                 host.propose(1, COMMAND, TIMEOUT, Routing.LOCAL_ONLY),
@@ -192,7 +193,7 @@ class LastingFaultTest {
     }
 
     private RecordingSubscriber<LogEntry> subscribe(ClusterClient client) {
-        var subscriber = new RecordingSubscriber<>(client.subscribe(1, 1), Long.MAX_VALUE);
+        var subscriber = new RecordingSubscriber<>(client.subscribe(1, LogPosition.START), Long.MAX_VALUE);
         service.write(client);
         stage.runFor(1_000);
         assertThat(subscriber.items).hasSize(1);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
+import io.flotilla.LogPosition;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.ReplicaResolver;
@@ -31,7 +32,7 @@ class MissingGroupTest {
         ClusterClient client = service.start("h2:1").client();
         var write = client.sessions().propose(2, COMMAND, Fleet.LONG);
         var read = client.query(2, Service.COUNT, Fleet.LONG);
-        var subscriber = new RecordingSubscriber<>(client.subscribe(2, 1), 1);
+        var subscriber = new RecordingSubscriber<>(client.subscribe(2, LogPosition.START), 1);
         stage.runFor(10_000);
         NodeHost host = stage.start("h1");
         stage.runFor(10_000);

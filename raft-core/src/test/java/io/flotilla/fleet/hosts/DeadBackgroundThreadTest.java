@@ -3,6 +3,7 @@ package io.flotilla.fleet.hosts;
 import static io.flotilla.statemachine.StateMachineKind.IN_MEMORY;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.LogPosition;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.RecordingSubscriber;
 import io.flotilla.spi.LogDb;
@@ -31,7 +32,7 @@ class DeadBackgroundThreadTest {
         assertThat(fleet.host(1).health().problems()).noneMatch(line -> line.contains("died"));
 
         failNextRead.set(true);
-        var unused = new RecordingSubscriber<>(fleet.host(1).reads().subscribe(1, 1), 1);
+        var unused = new RecordingSubscriber<>(fleet.host(1).reads().subscribe(1, LogPosition.START), 1);
         fleet.stage.runFor(1_000);
 
         assertThat(fleet.host(1).health().problems())

@@ -7,6 +7,7 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.LogPosition;
 import io.flotilla.NodeHost;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
@@ -170,7 +171,8 @@ class SteadyReplicasTest {
         Fleet fleet = busyFleet();
         for (long group = 10; group < 15; group++) {
             long index = fleet.host(1).info(group).commitIndex();
-            var subscriber = new RecordingSubscriber<>(fleet.host(3).reads().subscribe(group, index), 1);
+            var subscriber =
+                    new RecordingSubscriber<>(fleet.host(3).reads().subscribe(group, LogPosition.ofIndex(index)), 1);
 
             fleet.stage.runFor(35);
 

@@ -14,6 +14,8 @@ import org.junit.jupiter.api.Tag;
 @Tag("long")
 class HostCallFuzzTest {
     private static final List<String> SERVICES = List.of(
+            "log.follow",
+            "log.end",
             "log.fetch",
             "log.next-index",
             "groups.history",

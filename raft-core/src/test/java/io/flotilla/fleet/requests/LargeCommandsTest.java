@@ -9,6 +9,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.GroupClient;
 import io.flotilla.GroupCodec;
 import io.flotilla.LogEntry;
+import io.flotilla.LogPosition;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.client.Session;
@@ -134,7 +135,7 @@ class LargeCommandsTest {
     void hostWithALowerLimitAppliesAndSubscribesButGetsNoLargeResult() {
         lowerLimit(3);
         lowerLimit(4);
-        long from = fleet.await(fleet.host(1).reads().nextIndex(1, TIMEOUT));
+        long from = fleet.await(fleet.host(1).reads().endPosition(1, TIMEOUT)).nextIndex();
         List<List<LogEntry>> subscribers = List.of(subscribe(3, from), subscribe(4, from));
         SessionCommand command = fleet.await(fleet.host(1).sessions().prepare(1, LARGE, TIMEOUT));
 
@@ -241,7 +242,7 @@ class LargeCommandsTest {
     }
 
     private long uid() {
-        LogFetch request = new LogFetch(1, 1, 0, 4096);
+        LogFetch request = new LogFetch(1, LogPosition.ofIndex(1), 0, 4096, LogFetch.Format.POSITION);
         return request.decodeBatch(fleet.await(fetch(request))).groupUid();
     }
 
@@ -283,23 +284,26 @@ class LargeCommandsTest {
 
     private List<LogEntry> subscribe(int host, long fromIndex) {
         List<LogEntry> received = new ArrayList<>();
-        fleet.host(host).reads().subscribe(1, fromIndex).subscribe(new Flow.Subscriber<LogEntry>() {
-            @Override
-            public void onSubscribe(Flow.Subscription subscription) {
-                subscription.request(Long.MAX_VALUE);
-            }
+        fleet.host(host)
+                .reads()
+                .subscribe(1, LogPosition.ofIndex(fromIndex))
+                .subscribe(new Flow.Subscriber<LogEntry>() {
+                    @Override
+                    public void onSubscribe(Flow.Subscription subscription) {
+                        subscription.request(Long.MAX_VALUE);
+                    }
 
-            @Override
-            public void onNext(LogEntry entry) {
-                received.add(entry);
-            }
+                    @Override
+                    public void onNext(LogEntry entry) {
+                        received.add(entry);
+                    }
 
-            @Override
-            public void onError(Throwable cause) {}
+                    @Override
+                    public void onError(Throwable cause) {}
 
-            @Override
-            public void onComplete() {}
-        });
+                    @Override
+                    public void onComplete() {}
+                });
         return received;
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.LogEntry;
+import io.flotilla.LogPosition;
 import io.flotilla.Outcome;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.fleet.Fleet;
@@ -94,11 +95,11 @@ class LargeRequestsTest {
     @Test
     void subscriberLeavesASilentSource() {
         Fleet fleet = start(8 * MIB, 64 * MIB);
-        long from = fleet.await(fleet.host(1).reads().nextIndex(1, LONG));
+        long from = fleet.await(fleet.host(1).reads().endPosition(1, LONG)).nextIndex();
         fleet.await(fleet.host(1).propose(1, new byte[2 * MIB], LONG));
         setBandwidth(fleet, 10_000);
         List<LogEntry> received = new ArrayList<>();
-        fleet.host(4).reads().subscribe(1, from).subscribe(new Flow.Subscriber<LogEntry>() {
+        fleet.host(4).reads().subscribe(1, LogPosition.ofIndex(from)).subscribe(new Flow.Subscriber<LogEntry>() {
             @Override
             public void onSubscribe(Flow.Subscription subscription) {
                 subscription.request(1);

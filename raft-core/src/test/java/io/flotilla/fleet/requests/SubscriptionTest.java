@@ -5,6 +5,7 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static io.flotilla.statemachine.StateMachineKind.IN_MEMORY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 
 import com.sun.management.ThreadMXBean;
 import io.flotilla.Codec;
@@ -13,6 +14,7 @@ import io.flotilla.GroupClient;
 import io.flotilla.GroupCodec;
 import io.flotilla.GroupInfo;
 import io.flotilla.LogEntry;
+import io.flotilla.LogPosition;
 import io.flotilla.Outcome;
 import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
@@ -56,7 +58,7 @@ class SubscriptionTest {
     }
 
     private RecordingSubscriber<LogEntry> subscribe(int host, long fromIndex, long demand) {
-        return new RecordingSubscriber<>(fleet.host(host).reads().subscribe(1, fromIndex), demand);
+        return new RecordingSubscriber<>(fleet.host(host).reads().subscribe(1, LogPosition.ofIndex(fromIndex)), demand);
     }
 
     private RecordingSubscriber<LogEntry> subscribe(int host) {
@@ -169,7 +171,7 @@ class SubscriptionTest {
         write(1, 10, 1_000);
         snapshot(1, 2, 3);
         executed.clear();
-        long from = fleet.await(fleet.host(4).reads().nextIndex(1, TIMEOUT));
+        long from = fleet.await(fleet.host(4).reads().endPosition(1, TIMEOUT)).nextIndex();
         var subscribers = List.of(subscribe(3, from, 100), subscribe(4, from, 100));
         writeWithSkippedEntries();
         snapshot(1, 2, 3);
@@ -188,8 +190,8 @@ class SubscriptionTest {
         fleet.groupSettings = config -> config.withSnapshotAfter(2, 1 << 20);
         fleet.create(1, 3);
         var fast = List.of(
-                subscribe(2, fleet.await(fleet.host(2).reads().nextIndex(1, TIMEOUT)), 100),
-                subscribe(4, fleet.await(fleet.host(4).reads().nextIndex(1, TIMEOUT)), 100));
+                subscribe(2, fleet.await(fleet.host(2).endPosition(1, TIMEOUT)).nextIndex(), 100),
+                subscribe(4, fleet.await(fleet.host(4).endPosition(1, TIMEOUT)).nextIndex(), 100));
         var stalled = subscribe(2, 1, 0);
         fleet.stage.runFor(100);
         fleet.stage.setDelay("h4", "h1", 200);
@@ -214,9 +216,9 @@ class SubscriptionTest {
         fleet.stage.runFor(5_000);
         write(2, 3, 3);
         assertReceivesAll(remote);
-        CompletableFuture<Long> next = fleet.host(1).reads().nextIndex(1, TIMEOUT);
+        CompletableFuture<LogPosition> next = fleet.host(1).reads().endPosition(1, TIMEOUT);
         fleet.stage.heal();
-        assertThat(fleet.await(next)).isGreaterThan(executed.get(2));
+        assertThat(fleet.await(next).nextIndex()).isGreaterThan(executed.get(2));
         assertReceivesAll(local);
     }
 
@@ -278,7 +280,7 @@ class SubscriptionTest {
         var stopped = List.of(subscribe(3), subscribe(3, 1, 0));
         awaitError(subscribe(1, 1, -1), IllegalArgumentException.class);
         awaitError(
-                new RecordingSubscriber<>(fleet.host(1).reads().subscribe(9, 1), 1),
+                new RecordingSubscriber<>(fleet.host(1).reads().subscribe(9, LogPosition.START), 1),
                 FlotillaException.UnknownGroup.class);
         fleet.host(3).close();
         assertThat(stopped).allMatch(each -> each.error instanceof FlotillaException.Stopped);
@@ -293,11 +295,13 @@ class SubscriptionTest {
         Codec<Long> number = Codec.of((value, out) -> out.writeLong(value), DataInput::readLong);
         var client = GroupClient.of(fleet.host(2), 1, new GroupCodec<>(number, number, number));
         write(1, 1, Long.BYTES);
-        var subscriber = new RecordingSubscriber<>(client.subscribe(fleet.await(client.nextIndex(TIMEOUT))), 10);
+        var subscriber = new RecordingSubscriber<>(client.subscribe(fleet.await(client.endPosition(TIMEOUT))), 10);
         List.of(Long.BYTES, 1, Long.BYTES).forEach(bytes -> write(1, 1, bytes));
         assertThat(awaitError(subscriber, FlotillaException.InvalidRequest.class))
                 .hasMessageContaining("index " + executed.get(2));
-        assertThat(subscriber.items).containsExactly(new GroupClient.Executed<>(executed.get(1), 0L));
+        assertThat(subscriber.items)
+                .extracting(GroupClient.Executed::index, GroupClient.Executed::command)
+                .containsExactly(tuple(executed.get(1), 0L));
     }
 
     @ParameterizedTest
@@ -472,10 +476,10 @@ class SubscriptionTest {
         start(IN_MEMORY, 0);
         write(4, 1, 3);
         fleet.stage.setDelay("h4", "h1", 200);
-        CompletableFuture<Long> next = fleet.host(4).reads().nextIndex(1, TIMEOUT);
+        CompletableFuture<LogPosition> next = fleet.host(4).reads().endPosition(1, TIMEOUT);
         fleet.stage.runFor(300);
         assertThat(next).isNotDone();
         fleet.crash(1);
-        assertThat(fleet.await(next)).isGreaterThan(executed.get(0));
+        assertThat(fleet.await(next).nextIndex()).isGreaterThan(executed.get(0));
     }
 }

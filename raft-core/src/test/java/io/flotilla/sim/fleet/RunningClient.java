@@ -2,6 +2,7 @@ package io.flotilla.sim.fleet;
 
 import io.flotilla.GroupInfo;
 import io.flotilla.LogEntry;
+import io.flotilla.LogPosition;
 import io.flotilla.fleet.RecordingSubscriber;
 import io.flotilla.sim.check.Invariant;
 import java.util.List;
@@ -91,7 +92,8 @@ final class RunningClient {
                 started.put(
                         group.id,
                         new RecordingSubscriber<>(
-                                Objects.requireNonNull(client.node()).subscribe(group.id, leader.commitIndex() + 1),
+                                Objects.requireNonNull(client.node())
+                                        .subscribe(group.id, LogPosition.ofIndex(leader.commitIndex() + 1)),
                                 Long.MAX_VALUE));
             }
         }

@@ -2,6 +2,7 @@ package io.flotilla.sim.fleet;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.LogEntry;
+import io.flotilla.LogPosition;
 import io.flotilla.sim.check.Invariant;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -20,7 +21,7 @@ final class Subscribers {
     private final Calls calls;
     private final boolean enabled;
     private final List<CheckedSubscriber> open = new ArrayList<>();
-    /** Counts the recoveries, so that a late result of {@code nextIndex} starts no subscription after one. */
+    /** Counts the recoveries, so that a late result of {@code endPosition} starts no subscription after one. */
     private int recoveries;
 
     Subscribers(Cluster cluster, Calls calls) {
@@ -36,36 +37,36 @@ final class Subscribers {
         }
         long latest = group.history.latest().index();
         if (cluster.numbers.chance(70)) {
-            subscribe(group, host, Math.max(1, latest + 3 - cluster.numbers.below(60)));
+            subscribe(group, host, LogPosition.ofIndex(Math.max(1, latest + 3 - cluster.numbers.below(60))));
             return;
         }
         int recoveriesBefore = recoveries;
-        calls.<Long>request(
+        calls.<LogPosition>request(
                 host,
-                "nextIndex",
+                "endPosition",
                 2000,
-                (node, timeout) -> node.nextIndex(group.id, timeout),
-                index -> {
+                (node, timeout) -> node.endPosition(group.id, timeout),
+                end -> {
                     cluster.require(
-                            index > latest,
+                            end.nextIndex() > latest,
                             Invariant.FRESH_READS,
-                            () -> "nextIndex of " + group + " is " + index + " after command " + latest);
+                            () -> "the end of " + group + " is " + end + " after command " + latest);
                     if (recoveries == recoveriesBefore) {
-                        subscribe(group, host, index);
+                        subscribe(group, host, end);
                     }
                 },
                 failure -> {});
     }
 
-    private void subscribe(GroupModel group, Caller host, long fromIndex) {
+    private void subscribe(GroupModel group, Caller host, LogPosition from) {
         open.removeIf(CheckedSubscriber::hasEnded);
         if (open.size() >= MAX_OPEN) {
             open.remove(MAX_OPEN - 1).cancel();
         }
         if (host.isUp()) {
-            CheckedSubscriber subscriber = new CheckedSubscriber(group, host, fromIndex);
+            CheckedSubscriber subscriber = new CheckedSubscriber(group, host, from.nextIndex());
             open.add(subscriber);
-            Objects.requireNonNull(host.node()).subscribe(group.id, fromIndex).subscribe(subscriber);
+            Objects.requireNonNull(host.node()).subscribe(group.id, from).subscribe(subscriber);
         }
     }
 

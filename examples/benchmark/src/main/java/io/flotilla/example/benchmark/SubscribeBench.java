@@ -1,6 +1,7 @@
 package io.flotilla.example.benchmark;
 
 import io.flotilla.LogEntry;
+import io.flotilla.LogPosition;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.example.infrastructure.Directories;
 import io.flotilla.example.infrastructure.Flags;
@@ -76,7 +77,7 @@ public final class SubscribeBench {
         TimingSubscriber subscriber = new TimingSubscriber(count);
         cluster.host((leader + 1) % Target.REPLICAS)
                 .reads()
-                .subscribe(Cluster.groupId(0), 1)
+                .subscribe(Cluster.groupId(0), LogPosition.START)
                 .subscribe(subscriber);
         List<CompletableFuture<Long>> acknowledgedNs = new ArrayList<>(count);
         long startNs = System.nanoTime();

@@ -2,6 +2,7 @@ package io.flotilla.example.documents;
 
 import io.flotilla.ClusterClient;
 import io.flotilla.LogEntry;
+import io.flotilla.LogPosition;
 import io.flotilla.ReplicaResolver;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.server.ServerSettings;
@@ -46,7 +47,7 @@ final class ManualBlocks {
     }
 
     static void subscribe(ClusterClient client, Duration timeout) {
-        long from = client.nextIndex(1, timeout).join(); // from now; or the last index received plus one
+        LogPosition from = client.endPosition(1, timeout).join(); // from now; or LogPosition.fromBytes(stored)
         client.subscribe(1, from).subscribe(new Flow.Subscriber<LogEntry>() {
             public void onSubscribe(Flow.Subscription subscription) {
                 subscription.request(Long.MAX_VALUE);

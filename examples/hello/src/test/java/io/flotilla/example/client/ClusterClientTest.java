@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
+import io.flotilla.LogPosition;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
@@ -47,8 +48,8 @@ class ClusterClientTest {
             byte[] large = new byte[2 << 20];
             new Random(1).nextBytes(large);
             try (ClusterClient client = servers.connect("web")) {
-                var subscriber = new Commands(
-                        client.subscribe(GROUP, client.nextIndex(GROUP, TIMEOUT).join()));
+                var subscriber = new Commands(client.subscribe(
+                        GROUP, client.endPosition(GROUP, TIMEOUT).join()));
                 List<Long> written = new ArrayList<>();
                 for (byte[] payload : List.of(COMMAND, large)) {
                     for (ProposalResult result : List.of(
@@ -125,7 +126,7 @@ class ClusterClientTest {
             Process leader = startWithForkedLeader(servers);
             try (var client = ClusterClient.connect(Servers.client(directory, "web", servers.addresses.subList(0, 1))
                     .build())) {
-                var subscriber = new Commands(client.subscribe(GROUP, 1));
+                var subscriber = new Commands(client.subscribe(GROUP, LogPosition.START));
                 List<CompletableFuture<ProposalResult>> calls = new ArrayList<>();
                 for (int i = 0; i < 1_000; i++) {
                     calls.add(client.sessions().propose(GROUP, COMMAND, TIMEOUT));
@@ -236,7 +237,7 @@ class ClusterClientTest {
             throws InterruptedException {
         Duration day = Duration.ofDays(1);
         Queue<CompletableFuture<ProposalResult>> calls = new ConcurrentLinkedQueue<>();
-        var subscriber = new Commands(client.subscribe(GROUP, Long.MAX_VALUE / 2));
+        var subscriber = new Commands(client.subscribe(GROUP, LogPosition.ofIndex(Long.MAX_VALUE / 2)));
         List<Thread> callers = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
             boolean inSession = i % 2 == 0;

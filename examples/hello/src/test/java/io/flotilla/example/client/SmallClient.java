@@ -5,6 +5,7 @@ import static io.flotilla.example.client.Servers.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.ClusterClient;
+import io.flotilla.LogPosition;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
@@ -23,7 +24,7 @@ final class SmallClient {
         List<String> seeds = List.of(arguments).subList(1, arguments.length);
         try (var client = ClusterClient.connect(
                 Servers.client(Path.of(arguments[0]), "web", seeds).build())) {
-            var subscriber = new Commands(client.subscribe(GROUP, 1));
+            var subscriber = new Commands(client.subscribe(GROUP, LogPosition.START));
             client.propose(GROUP, new byte[1_000_000], TIMEOUT).join();
             for (int round = 0; round < 3; round++) {
                 IntStream.range(0, 100)

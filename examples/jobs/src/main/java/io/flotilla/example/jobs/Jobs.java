@@ -49,7 +49,9 @@ public final class Jobs {
                 return CompletableFuture.completedFuture(job);
             }
             var enqueued = new CompletableFuture<Boolean>();
-            queue.subscribe(applied.index() + 1).subscribe(new EnqueueWatch(enqueued));
+            // After a failure, the pause below ends the wait.
+            var unused = queue.positionAfter(applied, TIMEOUT)
+                    .thenAccept(from -> queue.subscribe(from).subscribe(new EnqueueWatch(enqueued)));
             long pauseMs = Math.min(
                     leftMs.getAsLong(), Math.max(MIN_PAUSE_MS, applied.result().number()));
             return enqueued.completeOnTimeout(false, pauseMs, TimeUnit.MILLISECONDS)

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.GroupClient;
 import io.flotilla.GroupState;
 import io.flotilla.Groups;
+import io.flotilla.LogPosition;
 import io.flotilla.NodeHost;
 import io.flotilla.RecordedReplica;
 import io.flotilla.StoppedHost;
@@ -126,7 +127,7 @@ class ReleasedRegistryDataTest {
     /** The log reaches back before the snapshot. A subscriber gets neither its duplicates nor its timers. */
     private void assertRetainedCommands(long group) {
         List<Object> received = new CopyOnWriteArrayList<>();
-        client("d", group).subscribe(1).subscribe(new Flow.Subscriber<GroupClient.Executed<Long>>() {
+        client("d", group).subscribe(LogPosition.START).subscribe(new Flow.Subscriber<GroupClient.Executed<Long>>() {
             @Override
             public void onSubscribe(Flow.Subscription subscription) {
                 subscription.request(Long.MAX_VALUE);

@@ -68,6 +68,12 @@ class EpisodeTest {
         forEachSeed(Growth::run);
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void subscriberNoticesAReplacedHistory(ReplacedHistory.Kind kind, @TempDir Path directory) {
+        forEachSeed(seed -> ReplacedHistory.run(seed, kind, directory));
+    }
+
     @Test
     void rollingRestartCostsNoQuorum() {
         forEachSeed(RollingRestart::run);

@@ -49,7 +49,14 @@ public final class Episodes {
             new Row(8, 7, kinds(LinkEpisode.Kind.values(), LinkEpisode::run)),
             new Row(8, 7, single("a witness and a drain", WitnessDrain::run)),
             new Row(4, 0, single("a divergent replica", DivergentReplica::run)),
-            new Row(4, 1, single("a growing cluster", Growth::run)));
+            new Row(4, 1, single("a growing cluster", Growth::run)),
+            new Row(
+                    4,
+                    2,
+                    Stream.of(ReplacedHistory.Kind.values())
+                            .map(kind -> new Entry(
+                                    "episode " + kind, (seed, exports) -> ReplacedHistory.run(seed, kind, exports)))
+                            .toList()));
 
     private Episodes() {}
 

@@ -4,6 +4,7 @@ import static io.flotilla.sim.fleet.episode.Episode.TIMEOUT;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.LogEntry;
+import io.flotilla.LogPosition;
 import io.flotilla.NodeHost;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.GroupConfig;
@@ -109,7 +110,7 @@ final class Histories {
         if (restores) {
             stage.host("h4").exportSnapshot(1, backup);
         } else {
-            host.reads().subscribe(1, 1).subscribe(new UntilError(ended));
+            host.reads().subscribe(1, LogPosition.START).subscribe(new UntilError(ended));
         }
         stage.runFor(1000);
         stage.crash("h4");

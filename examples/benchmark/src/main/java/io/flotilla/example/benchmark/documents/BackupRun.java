@@ -59,7 +59,7 @@ final class BackupRun {
         List<CompletableFuture<?>> window = new ArrayList<>();
         for (long group = 1; group <= DocumentsServer.GROUPS; group++) {
             long id = group;
-            Hosts.retry(() -> client.nextIndex(id, Hosts.TIMEOUT).join());
+            Hosts.retry(() -> client.endPosition(id, Hosts.TIMEOUT).join());
         }
         for (int i = 0; i < DOCUMENTS; i++) {
             String name = String.format(Locale.ROOT, "large-%05d", i);

@@ -49,7 +49,7 @@ final class ShardsRun {
                 var client = servers.connect()) {
             for (long group = 1; group <= DocumentsServer.GROUPS; group++) {
                 long id = group;
-                Hosts.retry(() -> client.nextIndex(id, Hosts.TIMEOUT).join());
+                Hosts.retry(() -> client.endPosition(id, Hosts.TIMEOUT).join());
             }
             plain = rate(number -> putPlain(client, number));
         }

@@ -4,6 +4,7 @@ import io.flotilla.ClusterClient;
 import io.flotilla.ConsistencyReport;
 import io.flotilla.FlotillaException;
 import io.flotilla.LogEntry;
+import io.flotilla.LogPosition;
 import io.flotilla.example.documents.DocumentsClient;
 import io.flotilla.example.documents.DocumentsServer;
 import io.flotilla.example.documents.SharedDocumentsServer;
@@ -109,7 +110,7 @@ public final class DocumentsDemo {
 
     private boolean isCompacted(long group) {
         CompletableFuture<Boolean> compacted = new CompletableFuture<>();
-        client.subscribe(group, 1).subscribe(new Flow.Subscriber<LogEntry>() {
+        client.subscribe(group, LogPosition.START).subscribe(new Flow.Subscriber<LogEntry>() {
             @Override
             public void onSubscribe(Flow.Subscription subscription) {
                 var unused = compacted.thenRun(subscription::cancel);
