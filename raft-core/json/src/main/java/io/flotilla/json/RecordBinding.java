@@ -1,5 +1,6 @@
 package io.flotilla.json;
 
+import java.util.function.Supplier;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
@@ -108,15 +109,19 @@ final class RecordBinding implements Binding {
 
     @Override
     public Object read(JsonParser in, boolean ignoresUnknownFields) throws IOException {
-        return read(in, ignoresUnknownFields, ignoresUnknownFields);
+        return read(in, ignoresUnknownFields, ignoresUnknownFields, () -> null);
     }
 
-    /** @param ignoresOwn whether this record skips unknown fields, whatever the records within it do */
-    Object read(JsonParser in, boolean ignoresOwn, boolean ignoresUnknownFields) throws IOException {
+    /**
+     * @param ignoresOwn whether this record skips unknown fields, whatever the records within it do
+     * @param initial gives the record whose values the absent fields take, or null for their defaults
+     */
+    Object read(JsonParser in, boolean ignoresOwn, boolean ignoresUnknownFields, Supplier<@Nullable Object> initial) throws IOException {
         Refusal.require(in, JsonToken.START_OBJECT, "an object");
         @Nullable Object[] arguments = new Object[fields.size()];
         boolean[] seen = new boolean[arguments.length];
-        String unknown = null;
+        int present = 0;
+String unknown = null;
         for (String name = in.nextFieldName(); name != null; name = in.nextFieldName()) {
             Field field = fields.get(name);
             if (field == null && (ignoresOwn || removed.contains(name))) {
@@ -132,17 +137,22 @@ final class RecordBinding implements Binding {
                 throw new Refusal("duplicate field; remove one");
             } else {
                 seen[field.position] = true;
+present++;
                 arguments[field.position] =
                         in.nextToken() == JsonToken.VALUE_NULL ? null : field.binding.read(in, ignoresUnknownFields);
             }
         }
-        for (Field field : fields.values()) {
+        Object source = present < arguments.length ? initial.get() : null;
+for (Field field : fields.values()) {
             // The writer has written all its fields, so a missing field may have been renamed.
             if (unknown != null && !seen[field.position] && defaults == Rules.Defaults.WRITTEN) {
                 throw Refusal.unknown("it has the unknown field " + Refusal.quote(unknown) + ", and lacks " + field.name
                         + "; keep the name of a renamed field with @StoredAs, or declare a removal with @Removed");
             }
-            if (arguments[field.position] == null) {
+            if (source != null && !seen[field.position]) {
+arguments[field.position] = valueOf(field, source);
+}
+if (arguments[field.position] == null) {
                 arguments[field.position] = field.binding.missing();
             }
         }

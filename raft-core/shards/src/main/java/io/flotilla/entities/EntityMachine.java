@@ -2,6 +2,7 @@ package io.flotilla.entities;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.flotilla.json.RowJson;
 import io.flotilla.FlotillaException;
 import io.flotilla.json.EntityJson;
 import io.flotilla.json.JsonCodec;
@@ -22,10 +23,25 @@ import org.jspecify.annotations.Nullable;
 /** Decodes calls, and passes each to the handler of its key's kind. Thread safe. */
 final class EntityMachine implements LeaderMachine {
     /** One kind, and the instance that has its handlers. */
-    record Served(KindModel kind, Entity<?> entity) {}
+    record Served(KindModel kind, Entity<?> entity, RowJson<? extends Record> state) {
+        Served(KindModel kind, Entity<?> entity) {
+            this(kind, entity, new RowJson<>(kind.stateType, () -> initialFields(kind, entity)));
+        }
+
+        /** An entity that rejects the ids without a state has no initial values. */
+        @SuppressWarnings("unchecked") // the model has this entity's state
+        private static @Nullable Object initialFields(KindModel kind, Entity<?> entity) {
+            try {
+                Record given = entity.initialState();
+                return given == null ? null : ((RowJson<Record>) kind.state).copyOf(given);
+            } catch (FlotillaException.Rejected e) {
+                return null;
+            }
+        }
+    }
 
     /** The kind and the id of a routing key. */
-    private record Target(KindModel kind, Entity<?> entity, String id) {}
+    private record Target(Served served, KindModel kind, Entity<?> entity, String id) {}
 
     private final SortedMap<String, Served> kinds;
 
@@ -102,7 +118,7 @@ final class EntityMachine implements LeaderMachine {
         Object query = decode(target.kind.requests, Arrays.copyOfRange(payload, start, payload.length));
         Handler handler = handlerOf(target, query, Handler.Role.QUERY);
         Object answer =
-                handler.call(target.entity, query, new StoredView<>(target.kind, target.entity, target.id, partition));
+                handler.call(target.entity, query, new StoredView<>(target.served,  target.id, partition));
         return answer == null ? null : handler.encodeAnswer(answer);
     }
 
@@ -118,7 +134,7 @@ final class EntityMachine implements LeaderMachine {
 
     private @Nullable Object run(Handler handler, Target target, Object input, Recorder partition) throws Exception {
         RecordedContext<?> context =
-                new RecordedContext<>(target.kind, target.entity, target.id, partition, this::serves);
+                new RecordedContext<>(target.served,  target.id, partition, this::serves);
         Object answer = handler.call(target.entity, input, context);
         context.end();
         return answer;
@@ -141,7 +157,7 @@ final class EntityMachine implements LeaderMachine {
             throw new FlotillaException.Unsupported("key " + RowKeys.describe(key) + " has an unknown kind; use one of "
                     + kinds.keySet() + ", or deploy the build that has it");
         }
-        return new Target(served.kind, served.entity, text.substring(slash + 1));
+        return new Target(served, served.kind, served.entity, text.substring(slash + 1));
     }
 
     private static Object decode(JsonCodec<Object> codec, byte[] json) {

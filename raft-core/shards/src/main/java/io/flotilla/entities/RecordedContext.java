@@ -16,8 +16,8 @@ final class RecordedContext<S extends Record> extends StoredView<S> implements C
     private final UnknownFields unknownFields = new UnknownFields();
 
     /** @param isServed whether the service has a kind */
-    RecordedContext(KindModel kind, Entity<S> entity, String id, Recorder partition, Predicate<KindModel> isServed) {
-        super(kind, entity, id, partition);
+    RecordedContext(EntityMachine.Served served, String id, Recorder partition, Predicate<KindModel> isServed) {
+        super(served, id, partition);
         this.partition = partition;
         this.isServed = isServed;
     }

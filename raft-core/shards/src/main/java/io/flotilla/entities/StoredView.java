@@ -24,6 +24,7 @@ class StoredView<S extends Record> implements View<S> {
 
     final KindModel kind;
     private final Entity<S> entity;
+private final RowJson<S> stateJson;
     private final String id;
     private final ReadView rows;
     /** The state's row, once it has been read; empty if there is none. */
@@ -31,9 +32,11 @@ class StoredView<S extends Record> implements View<S> {
 
     private @Nullable S state;
 
-    StoredView(KindModel kind, Entity<S> entity, String id, ReadView rows) {
-        this.kind = kind;
-        this.entity = entity;
+    @SuppressWarnings("unchecked") // the entity and the codec have the same state
+StoredView(EntityMachine.Served served, String id, ReadView rows) {
+this.kind = served.kind();
+this.entity = (Entity<S>) served.entity();
+this.stateJson = (RowJson<S>) served.state();
         this.id = id;
         this.rows = rows;
     }
@@ -112,9 +115,8 @@ class StoredView<S extends Record> implements View<S> {
         state = next;
     }
 
-    @SuppressWarnings("unchecked") // the model has this entity's state
     final RowJson<S> stateJson() {
-        return (RowJson<S>) kind.state;
+return stateJson;
     }
 
     final <T extends Record> Rows<T> declared(Rows<T> collection) {
