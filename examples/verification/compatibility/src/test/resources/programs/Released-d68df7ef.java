@@ -149,7 +149,7 @@ public class Released {
         State on(Register register, Context<State> customer) {
             customer.put(PHONES, "home", new Phone("1", new BigDecimal("1.50")));
             customer.put(MEMOS, "m", new Memo("x"));
-            customer.setTimer(new Remind("year"), Duration.ofDays(365));
+            customer.setTimer("", new Remind("year"), Duration.ofDays(365));
             customer.setTimer("now", new Remind("timer"), Duration.ZERO);
             customer.send(Before.class, customer.id(), new Remind("message"));
             customer.emit(new Moved(register.adress));

@@ -48,18 +48,26 @@ public interface Context<S extends Record> extends View<S> {
 
     /**
      * Gives a message to this id's handler after a delay, once. It can be late, but is never early. It replaces a
-     * pending timer with the same record, whatever its fields. If the handler rejects the message, it is dropped.
+     * pending timer with the same record. If the handler rejects the message, it is dropped.
      *
-     * @param message at most 255 bytes as JSON
+     * @param message a record without fields
      * @param delay zero to 100 years
+     * @throws IllegalArgumentException if the record has fields; give such a timer a name
      */
     default void setTimer(Message message, Duration delay) {
+        if (message instanceof Record && message.getClass().getRecordComponents().length > 0) {
+            throw new IllegalArgumentException("the timer " + message.getClass().getSimpleName()
+                    + " has fields but no name, so it would replace a pending one with other values; call"
+                    + " setTimer(name, message, delay), with the name \"\" if the id needs only one such timer");
+        }
         setTimer("", message, delay);
     }
 
     /**
-     * As {@link #setTimer(Message, Duration)}, for one of several timers with the same record.
+     * As {@link #setTimer(Message, Duration)}, for any record. It replaces a pending timer with the same record and
+     * name, whatever its fields.
      *
+     * @param message at most 255 bytes as JSON
      * @param name with the record's name and a slash, at most 255 bytes in UTF-8
      */
     void setTimer(String name, Message message, Duration delay);

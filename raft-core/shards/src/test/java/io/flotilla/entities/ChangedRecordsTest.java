@@ -45,8 +45,8 @@ class ChangedRecordsTest {
         }
 
         void on(Plan plan, Context<State> order) {
-            order.setTimer(new Expire("a"), Duration.ofMinutes(1));
-            order.setTimer(new Remind("a", "mail"), Duration.ofMinutes(1));
+            order.setTimer("", new Expire("a"), Duration.ofMinutes(1));
+            order.setTimer("", new Remind("a", "mail"), Duration.ofMinutes(1));
         }
 
         void on(Transfer transfer, Context<State> order) {

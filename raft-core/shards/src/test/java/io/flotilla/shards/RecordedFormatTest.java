@@ -49,7 +49,7 @@ class RecordedFormatTest {
             context.delete();
             context.put(ROWS, "a", new State(0));
             context.remove(ROWS, "b");
-            context.setTimer(new Note(1), Duration.ZERO);
+            context.setTimer("", new Note(1), Duration.ZERO);
             context.cancelTimer("2", Note.class);
             context.index("plain");
             context.index("sorted", SortKey.of(3));

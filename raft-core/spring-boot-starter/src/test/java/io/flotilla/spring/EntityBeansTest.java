@@ -41,7 +41,7 @@ class EntityBeansTest {
 
         void on(Plan plan, Context<State> account) {
             if (plan.asTimer) {
-                account.setTimer(new Remind(plan.isBug), Duration.ofMinutes(1));
+                account.setTimer("", new Remind(plan.isBug), Duration.ofMinutes(1));
             } else {
                 account.send(Open.class, "other", new Remind(plan.isBug));
             }
