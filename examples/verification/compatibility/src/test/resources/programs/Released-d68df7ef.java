@@ -387,7 +387,7 @@ public class Released {
     static class Rejecting extends TypedPartitionMachine<String, String, String> {
         Rejecting() { super(TEXTS); }
         @Override protected String apply(String to, Partition partition) { if (partition.sender() != null) throw new ArithmeticException("on purpose"); send(partition, to, "x"); return ""; }
-        @Override protected String reject(String command, Exception failure, Partition partition) { if (partition.keyText().equals("refund")) partition.put(NONE, bytes(query("", partition) + "x")); return ""; }
+        @Override protected String rejectAndCompensate(String command, Exception failure, Partition partition) { if (partition.keyText().equals("refund")) partition.put(NONE, bytes(query("", partition) + "x")); return ""; }
         @Override protected String query(String query, PartitionReader partition) { return Objects.requireNonNullElse(text(partition.get(NONE)), ""); }
     }
     static void reject(int times) throws Exception {

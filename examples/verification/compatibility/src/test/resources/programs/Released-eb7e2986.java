@@ -185,7 +185,7 @@ public class Released {
             }
             return Objects.requireNonNullElse(query("", partition), "");
         }
-        @Override protected String reject(Script script, Exception failure, Partition partition) throws Exception { if (failure instanceof ArithmeticException) return "rejected"; throw failure; }
+        @Override protected String reject(Script script, Exception failure, PartitionReader partition) throws Exception { if (failure instanceof ArithmeticException) return "rejected"; throw failure; }
         @Override protected String query(String query, PartitionReader partition) { return text(partition.get(NONE)); }
         @Override public void onTimer(String name, Partition partition) { note("fired:" + name, partition); partition.emit(bytes("fired:" + name)); if (name.equals("throw")) throw new ArithmeticException("on purpose"); }
         @Override public void onTimerFailure(String name, Exception failure, Partition partition) { note("failed:" + name, partition); }

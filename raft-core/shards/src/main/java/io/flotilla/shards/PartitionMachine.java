@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  */
 public interface PartitionMachine {
     /**
-     * Applies one committed command. An exception goes to {@link #onFailure}, which by default stops all keys of the
-     * group, so reject an invalid command through its result.
+     * Applies one committed command. An exception goes to {@link #onFailure(PartitionCommand, Exception,
+     * PartitionReader)}, which by default stops all keys of the group, so reject an invalid command through its result.
      *
      * @param partition {@link Partition#of} gives its timers, index terms and events
      */
@@ -43,16 +43,36 @@ public interface PartitionMachine {
      * <p>Return only for exceptions that every replica throws alike, or the replicas diverge. For the same reason, a
      * fix that lets such a command succeed needs a new application version.
      *
-     * <p>For a message, the result is dropped, and the message returns to its sender's {@link #onUndeliverable}. It
-     * does not return if this call writes, emits or sends anything, because that may be a refund.
+     * <p>For a message, the result is dropped, and the message returns to its sender's {@link #onUndeliverable}.
      *
      * @throws Exception to quarantine the replica until its next start, as the default does
      */
-    default Result onFailure(PartitionCommand command, Exception failure, Partition partition) throws Exception {
+    default Result onFailure(PartitionCommand command, Exception failure, PartitionReader partition) throws Exception {
         throw failure;
     }
 
-    /** As {@link #onFailure}, for a timer. If it returns, the timer counts as fired. */
+    /**
+     * Makes an {@code onFailure} that takes a {@link Partition} a compile error, because nothing would call it.
+     *
+     * @hidden
+     */
+    @SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
+    default void onFailure(PartitionCommand command, Exception failure, Partition partition) {
+        throw new UnsupportedOperationException("call compensate, or pass a PartitionReader");
+    }
+
+    /**
+     * Runs in place of {@code onFailure}, which the default calls, and may write. <b>If it writes, emits or sends
+     * anything for a message, it has settled that message, which then does not return to its sender.</b>
+     *
+     * <p>Move an {@code onFailure} of release 0.12 that writes to this method, whole. Change it only under a new
+     * application version, so that the log replays unchanged.
+     */
+    default Result compensate(PartitionCommand command, Exception failure, Partition partition) throws Exception {
+        return onFailure(command, failure, (PartitionReader) partition);
+    }
+
+    /** As {@link #compensate}, for a timer. If it returns, the timer counts as fired. */
     default void onTimerFailure(String name, Exception failure, Partition partition) throws Exception {
         throw failure;
     }
@@ -83,9 +103,9 @@ public interface PartitionMachine {
     }
 
     /**
-     * Handles a message of this partition that its receiver will never apply, because it was {@linkplain #onFailure
-     * rejected}, cannot be decoded or breaks a limit of {@link Partition}. It is called once for the message. An
-     * exception stops the group.
+     * Handles a message of this partition that its receiver will never apply, because it was {@linkplain
+     * #onFailure(PartitionCommand, Exception, PartitionReader) rejected}, cannot be decoded or breaks a limit of {@link
+     * Partition}. It is called once for the message. An exception stops the group.
      *
      * @return true if the message is handled. Otherwise this call's changes are undone, and the partition keeps the
      *     message for {@code flotilla events}, as with the default

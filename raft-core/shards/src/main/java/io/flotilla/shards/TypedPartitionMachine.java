@@ -30,11 +30,27 @@ public abstract class TypedPartitionMachine<C, Q, R> implements PartitionMachine
     protected abstract @Nullable R query(Q query, PartitionReader partition) throws Exception;
 
     /**
-     * Returns the result of a command that threw, or returns a message to its sender; see {@link #onFailure}. The
-     * default rethrows.
+     * Returns the result of a command that threw, or returns a message to its sender; see {@link
+     * #onFailure(PartitionCommand, Exception, PartitionReader)}. The default rethrows.
      */
-    protected R reject(C command, Exception failure, Partition partition) throws Exception {
+    protected R reject(C command, Exception failure, PartitionReader partition) throws Exception {
         throw failure;
+    }
+
+    /** Calls the other {@code reject}. It is final, so that a rejection that could write is a compile error. */
+    protected final R reject(C command, Exception failure, Partition partition) throws Exception {
+        return reject(command, failure, (PartitionReader) partition);
+    }
+
+    /**
+     * Runs in place of {@code reject}, which the default calls, and may write. <b>If it writes, emits or sends anything
+     * for a message, it has settled that message, which then does not return to its sender.</b>
+     *
+     * <p>Move a {@code reject} of release 0.12 that writes to this method, whole. Change it only under a new
+     * application version, so that the log replays unchanged.
+     */
+    protected R rejectAndCompensate(C command, Exception failure, Partition partition) throws Exception {
+        return reject(command, failure, partition);
     }
 
     /**
@@ -63,8 +79,13 @@ public abstract class TypedPartitionMachine<C, Q, R> implements PartitionMachine
     }
 
     @Override
-    public final Result onFailure(PartitionCommand command, Exception failure, Partition partition) throws Exception {
+    public final Result onFailure(PartitionCommand command, Exception failure, PartitionReader partition) throws Exception {
         return encode(reject(codec.commands().decode(command.payload()), failure, partition));
+    }
+
+    @Override
+    public final Result compensate(PartitionCommand command, Exception failure, Partition partition) throws Exception {
+        return encode(rejectAndCompensate(codec.commands().decode(command.payload()), failure, partition));
     }
 
     @Override

@@ -133,10 +133,10 @@ final class Accounts implements PartitionMachine {
     }
 
     @Override
-    public Result onFailure(PartitionCommand command, Exception failure, Partition partition) throws Exception {
+    public Result compensate(PartitionCommand command, Exception failure, Partition partition) throws Exception {
         String from = partition.senderText();
         if (!partition.keyText().startsWith("$") || from == null || !(failure instanceof NoSuchElementException)) {
-            return other.onFailure(command, failure, partition);
+            return other.compensate(command, failure, partition);
         }
         boolean refunds = new String(command.payload(), UTF_8).startsWith("$refund");
         if (!observer.onRejection(refunds) || refunds) {

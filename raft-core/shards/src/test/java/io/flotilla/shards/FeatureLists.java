@@ -109,7 +109,7 @@ record FeatureLists(Consumer<String> onTimer, IntConsumer onClear, BiConsumer<St
     }
 
     @Override
-    public Result onFailure(PartitionCommand command, Exception failure, Partition partition) throws Exception {
+    public Result compensate(PartitionCommand command, Exception failure, Partition partition) throws Exception {
         if (failure instanceof ArithmeticException) {
             return Result.of(REJECTED);
         }

@@ -67,7 +67,7 @@ class MessagesTest {
     void messageDoesNotReturnIfItsRejectionChangesOrSendsSomething(String reaction) {
         memory = InMemoryShards.of(new Scripts() {
             @Override
-            protected String reject(Script command, Exception failure, Partition partition) {
+            protected String rejectAndCompensate(Script command, Exception failure, Partition partition) {
                 return apply(new Script(reaction), partition);
             }
 

@@ -46,7 +46,7 @@ class Scripts extends TypedPartitionMachine<Scripts.Script, String, String> {
     /** Rejects the commands and timers that throw. */
     static final class Forgiving extends Scripts {
         @Override
-        protected String reject(Script command, Exception failure, Partition partition) {
+        protected String rejectAndCompensate(Script command, Exception failure, Partition partition) {
             partition.emit(Lists.bytes("rejected"));
             return "rejected " + command.text;
         }
@@ -60,7 +60,7 @@ class Scripts extends TypedPartitionMachine<Scripts.Script, String, String> {
     /** Rejects what throws, and changes nothing then. A sender appends the reason of each returned message. */
     static final class Rejecting extends Scripts {
         @Override
-        protected String reject(Script command, Exception failure, Partition partition) {
+        protected String rejectAndCompensate(Script command, Exception failure, Partition partition) {
             partition.cancelTimer("absent");
             return "rejected";
         }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /** The {@link Partition} of one command or timer. */
 public final class PartitionChanges extends PartitionView.Writable implements Partition {
     /**
-     * The exception of a call that was then given to {@link PartitionMachine#onFailure}.
+     * The exception of a call that was then given to {@link PartitionMachine#compensate}.
      *
      * @param writtenBytes {@link MeasuredWrites#bytes} at that moment
      */

@@ -31,7 +31,7 @@ public record PartitionUpdates(PartitionMachine application, CallWatch watch) im
 
     /**
      * Applies a message as a command. A message that the application rejects is refused, and so returns to its sender,
-     * unless the rejection has written something: the application may then have refunded it already.
+     * unless the application has compensated for it.
      */
     @Override
     public Verdict receive(Scope scope, long hash, Delivery.Item message, int position) {
@@ -147,7 +147,7 @@ public record PartitionUpdates(PartitionMachine application, CallWatch watch) im
             }
             scope.hidden.rollbackToSavepoint(); // throws if the storage has failed
             partition.onRejection(e);
-            return application.onFailure(
+            return application.compensate(
                     new PartitionCommand(partition.key(), original.get(), partition.revision(), version), e, partition);
         }
     }

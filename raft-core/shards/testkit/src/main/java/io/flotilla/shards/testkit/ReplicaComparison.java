@@ -69,8 +69,8 @@ final class ReplicaComparison {
             }
 
             @Override
-            public Result onFailure(PartitionCommand command, Exception cause, Partition view) throws Exception {
-                return lastResort("the command", true, view, partition -> machine.onFailure(command, cause, partition));
+            public Result compensate(PartitionCommand command, Exception cause, Partition view) throws Exception {
+                return lastResort("the command", true, view, partition -> machine.compensate(command, cause, partition));
             }
 
             @Override
