@@ -2,6 +2,7 @@ package io.flotilla.entities;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.flotilla.shards.LoadFailedException;
 import io.flotilla.Codec;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupCodec;
@@ -145,7 +146,8 @@ public final class EntityClient<E extends Entity<?>> {
      * stream.
      *
      * @param onRejected gets each rejected command, on the calling thread. A rejection is a result, so the report
-     * counts it as applied
+     *     counts it as applied
+     * @throws LoadFailedException with the report, if a command has no result
      */
     public <C extends Command<?>> LoadReport<C> load(
             Stream<KeyedCommand<C>> commands,
@@ -154,20 +156,26 @@ public final class EntityClient<E extends Entity<?>> {
         // The input travels as the command, so that the report and the callback have it unchanged.
         Codec<KeyedCommand<C>> inputs = new LoadCodec<>(input -> encodeFor(input.key(), input.command()), null);
         Codec<Optional<FlotillaException.Rejected>> results = new LoadCodec<>(any -> new byte[0], Optional.empty());
-        LoadReport<KeyedCommand<C>> report = TypedShards.of(shards, new GroupCodec<>(inputs, inputs, results))
-                .loadingRejectionsAs(Optional::of)
-                .proposeAll(
-                        commands.map(each -> new KeyedCommand<>(kind.qualify(each.key()), each.requestId(), each)),
-                        window,
-                        timeout,
-                        (sent, rejection) -> rejection.ifPresent(each -> onRejected.accept(sent.command(), each)));
-        return new LoadReport<>(
-                report.applied(),
-                report.failures().stream()
-                        .map(each -> new LoadReport.Failure<>(
-                                each.index(), each.command().command(), each.cause()))
-                        .toList(),
-                report.complete());
+        try {
+            long applied = TypedShards.of(shards, new GroupCodec<>(inputs, inputs, results))
+                    .loadingRejectionsAs(Optional::of)
+                    .proposeAll(
+                            commands.map(each -> new KeyedCommand<>(kind.qualify(each.key()), each.requestId(), each)),
+                            window,
+                            timeout,
+                            (sent, rejection) -> rejection.ifPresent(each -> onRejected.accept(sent.command(), each)))
+                    .applied();
+            return new LoadReport<>(applied, List.of(), true);
+        } catch (LoadFailedException e) {
+            List<LoadReport.Failure<C>> failures =
+                    e.report().failures().stream().map(EntityClient::<C>ofInput).toList();
+            throw new LoadFailedException(new LoadReport<>(e.report().applied(), failures, e.report().complete()));
+        }
+    }
+
+    @SuppressWarnings("unchecked") // the load has sent each input as its command
+    private static <C> LoadReport.Failure<C> ofInput(LoadReport.Failure<?> failure) {
+        return new LoadReport.Failure<>(failure.index(), (KeyedCommand<C>) failure.command().command(), failure.cause());
     }
 
     /** A load encodes only commands, and every answer stands for the same value. */

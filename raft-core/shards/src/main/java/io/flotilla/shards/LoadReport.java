@@ -5,7 +5,7 @@ import java.util.List;
 
 /**
  * The outcome of a {@linkplain TypedShards#proposeAll bulk load}. The load has taken {@code applied + failures.size()}
- * commands from the start of its input.
+ * commands from the start of its input. A report with failures comes in a {@link LoadFailedException}.
  *
  * @param applied the commands that have a result, whatever that result says
  * @param failures all other commands that the load has taken, in the order of the input

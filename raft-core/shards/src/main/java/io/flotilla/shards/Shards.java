@@ -69,7 +69,9 @@ public final class Shards {
     /** For the calls that have no timeout among their arguments. */
     static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
-    private static final int DEFAULT_RETENTION_SECONDS = 3_600;
+    private static final int CALL_RETENTION_SECONDS = 3_600;
+    /** A person repeats an import, perhaps days later. */
+    private static final Duration LOAD_RETENTION = Duration.ofDays(7);
 
     /** Null for {@link InMemoryShards}. */
     private final @Nullable GroupCaller groups;
@@ -78,6 +80,7 @@ public final class Shards {
     private final Sender router;
     private final Finder finder;
     private final LoadShare loadShare;
+    /** 0 for the defaults. */
     private final int retentionSeconds;
 
     /** Null if a future completes on the thread that has its result. */
@@ -144,12 +147,12 @@ public final class Shards {
                         ? client.name(timeout)
                         : CompletableFuture.completedFuture(""));
         LoadShare loadShare = new LoadShare(likelyOwners, caller == null ? Long.MAX_VALUE : caller.maxBytesInMemory());
-        return new Shards(caller, scheduler, sender, finder, loadShare, DEFAULT_RETENTION_SECONDS, null);
+        return new Shards(caller, scheduler, sender, finder, loadShare, 0, null);
     }
 
     /**
-     * Returns a client that shares these routes, and whose request ids are kept for another time than the default of
-     * one hour. Each stored id counts towards the size of its partition.
+     * Returns a client that shares these routes, and whose request ids are kept for another time than the default: one
+     * hour, and seven days in a bulk load. Each stored id counts towards the size of its partition.
      *
      * @param retention 1 s to 30 days; it is rounded up to seconds
      * @throws FlotillaException.InvalidRequest if that is out of range
@@ -219,6 +222,11 @@ public final class Shards {
         return checked(() -> propose(key, requestId, 0, command, timeout));
     }
 
+    /** Returns these shards with the retention of a bulk load. */
+    Shards forLoads() {
+        return retentionSeconds == 0 ? withRetention(LOAD_RETENTION) : this;
+    }
+
     /** A command without an id or a version has the short envelope. Throws for a bad argument. */
     CompletableFuture<Result> propose(
             byte[] key, @Nullable String requestId, int version, byte[] command, Duration timeout) {
@@ -227,7 +235,8 @@ public final class Shards {
             return send(hash, Envelope.user(key, sized(command)), true, Poll.millisOf(timeout));
         }
         byte[] id = requestId == null ? new byte[0] : name("a request id", requestId);
-        byte[] envelope = Envelope.extended(key, Math.max(0, version), id, retentionSeconds, sized(command));
+        int seconds = retentionSeconds == 0 ? CALL_RETENTION_SECONDS : retentionSeconds;
+byte[] envelope = Envelope.extended(key, Math.max(0, version), id, seconds, sized(command));
         return send(hash, envelope, true, Poll.millisOf(timeout));
     }
 

@@ -126,12 +126,14 @@ public final class TypedShards<C, Q, R> {
      * <p>Whatever their windows, the loads of one {@link Shards} have at most 512 commands in flight to a group, and
      * hold at most a quarter of the caller's {@code maxBytesInMemory}, so that other calls are not refused. A load
      * stops in an outage: when a command times out, and its group has applied none of the load's commands for a third
-     * of that timeout. The unsent commands of the window then fail with the outcome {@code NOT_APPLIED}.
+     * of that timeout. The unsent commands of the window then fail with the outcome {@code NOT_APPLIED}. The request
+     * ids of a load are retained for seven days, unless {@link Shards#withRetention} has set a time.
      *
      * @param commands read once, as the window has room
      * @param window the most commands that are read from the input and not yet complete, 1 to 65,536
      * @param timeout for each command, from when it is first sent
      * @param onResult gets each command that has a result
+     * @throws LoadFailedException with the report, if a command has no result
      * @throws FlotillaException.InvalidRequest if the window or the timeout is out of range
      * @throws java.util.concurrent.CancellationException if the thread is interrupted
      */
@@ -162,19 +164,24 @@ public final class TypedShards<C, Q, R> {
             int window,
             Duration timeout,
             BiConsumer<? super KeyedCommand<C>, ? super R> onResult) {
-        BulkLoad<C, R> load = new BulkLoad<>(
+        Shards loading = shards.forLoads();
+BulkLoad<C, R> load = new BulkLoad<>(
                 commands,
                 window,
                 timeout,
                 shards.scheduler(),
                 shards.loadShare(),
-                each -> request(each.key(), each.requestId(), each.command()),
+                each -> request(loading, each.key(), each.requestId(), each.command()),
                 Objects.requireNonNull(onResult, "onResult"));
         boolean running = true;
         while (running) {
             running = Failures.await(load.advance());
         }
-        return load.report();
+        LoadReport<C> report = load.report();
+if (!report.failures().isEmpty()) {
+throw new LoadFailedException(report);
+}
+return report;
     }
 
     private MatchPage<R> decodePage(MatchPage<byte[]> page) {
@@ -197,7 +204,7 @@ public final class TypedShards<C, Q, R> {
                 .thenApply(this::decodeResult);
     }
 
-    private BulkLoad.Request<R> request(String key, @Nullable String requestId, C command) {
+    private BulkLoad.Request<R> request(Shards loading, String key, @Nullable String requestId, C command) {
         try {
             byte[] routingKey = keyOf(key);
             byte[] payload = encode(codec.commands(), command);
@@ -205,7 +212,7 @@ public final class TypedShards<C, Q, R> {
             return new BulkLoad.Request<>(
                     RowKeys.hash(routingKey),
                     (long) routingKey.length + payload.length + CALL_OVERHEAD_BYTES,
-                    left -> Failures.checked(() -> shards.propose(routingKey, requestId, version, payload, left))
+                    left -> Failures.checked(() -> loading.propose(routingKey, requestId, version, payload, left))
                             .thenApply(this::decodeResult)
                             .exceptionallyCompose(this::recover));
         } catch (FlotillaException e) {

@@ -23,12 +23,13 @@ import org.springframework.core.io.ResourceLoader;
 final class FlotillaProperties {
     private static final String GROUPS = "groups";
     private static final String VERSION = "application.version";
-    private static final String MEMORY = "state.memory.bytes";
+    private static final String RETENTION = "retention";
+private static final String MEMORY = "state.memory.bytes";
 
     static final List<String> SERVER =
-            withSwitches(Stream.concat(ServerSettings.names().stream(), Stream.of(GROUPS, VERSION, MEMORY)));
+            withSwitches(Stream.concat(ServerSettings.names().stream(), Stream.of(GROUPS, VERSION, MEMORY, RETENTION)));
     static final List<String> CLIENT =
-            withSwitches(Stream.of("deployment", "seeds", "name", "tls.ca", "tls.certificate", "tls.key", "insecure"));
+            withSwitches(Stream.of("deployment", "seeds", "name", "tls.ca", "tls.certificate", "tls.key", "insecure", RETENTION));
 
     private static final List<String> PEERS = List.of("initial.members", "seeds");
     private static final long MIN_MEMORY_BYTES = 8 << 20;
@@ -64,9 +65,12 @@ final class FlotillaProperties {
         return new FlotillaProperties(reader, CLIENT, resources);
     }
 
-    /** Has only the application version, because the other properties may need the variables and files of a server. */
+    /**
+     * Has only the application version and the retention, because the other properties may need the variables and files
+     * of a server.
+     */
     static FlotillaProperties ofTest(Environment environment, ResourceLoader resources) {
-        return new FlotillaProperties(new PropertyReader(environment), List.of(VERSION), resources);
+        return new FlotillaProperties(new PropertyReader(environment), List.of(VERSION, RETENTION), resources);
     }
 
     ServerSettings serverSettings() {
@@ -95,6 +99,18 @@ final class FlotillaProperties {
 
     int applicationVersion() {
         return get(VERSION).map(each -> each.number(0, Integer.MAX_VALUE)).orElse(0);
+    }
+
+    Shards withRetention(Shards shards) {
+        return get(RETENTION)
+                .map(property -> {
+                    try {
+                        return shards.withRetention(PropertyValues.duration(property));
+                    } catch (FlotillaException.InvalidRequest e) {
+                        throw property.refused("write a time of 1s to 30d");
+                    }
+                })
+                .orElse(shards);
     }
 
     long stateMemoryBytes() {

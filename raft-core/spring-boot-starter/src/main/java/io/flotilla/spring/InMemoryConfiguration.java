@@ -28,8 +28,8 @@ final class InMemoryConfiguration {
     }
 
     @Bean
-    Shards flotillaShards(InMemoryShards memory) {
-        return memory.shards();
+    Shards flotillaShards(InMemoryShards memory, Environment environment, ResourceLoader resources) {
+return FlotillaProperties.ofTest(environment, resources).withRetention(memory.shards());
     }
 
     @Bean

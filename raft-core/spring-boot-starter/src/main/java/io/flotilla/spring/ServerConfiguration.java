@@ -81,7 +81,7 @@ final class ServerConfiguration {
     /** @param started makes Spring start the server before this bean's users, and close it after them */
     @Bean
     Shards flotillaShards(ShardService service, ClusterServer started, CallbackThreads callbacks) {
-        return service.shards().withCallbacksOn(callbacks.ofApplication());
+        return properties.withRetention(service.shards()).withCallbacksOn(callbacks.ofApplication());
     }
 
     @Bean

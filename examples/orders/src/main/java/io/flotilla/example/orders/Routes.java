@@ -10,6 +10,7 @@ import io.flotilla.json.JsonCodec;
 import io.flotilla.json.JsonCodecException;
 import io.flotilla.json.JsonCodecs;
 import io.flotilla.shards.KeyedCommand;
+import io.flotilla.shards.LoadFailedException;
 import io.flotilla.shards.LoadReport;
 import io.flotilla.shards.MatchPage;
 import jakarta.servlet.http.HttpServletResponse;
@@ -161,7 +162,12 @@ class Routes {
                 .map(text -> decode(text, reader.getLineNumber()))
                 .map(line -> new KeyedCommand<>(line.id(), requestId, line.order()));
         AtomicLong rejected = new AtomicLong();
-        LoadReport<Place> report = orders.load(rows, 256, (row, rejection) -> rejected.incrementAndGet());
+        LoadReport<?> report;
+try {
+report = orders.load(rows, 256, (row, rejection) -> rejected.incrementAndGet());
+} catch (LoadFailedException e) {
+report = e.report();
+}
         List<String> failures = report.failures().stream()
                 .map(failure -> "%s: %s (line %s)"
                         .formatted(

@@ -13,6 +13,7 @@ import io.flotilla.compatibility.orders.Model.Status;
 import io.flotilla.json.JsonCodec;
 import io.flotilla.json.JsonCodecs;
 import io.flotilla.shards.KeyedCommand;
+import io.flotilla.shards.LoadFailedException;
 import io.flotilla.shards.LoadReport;
 import io.flotilla.shards.MatchPage;
 import io.flotilla.shards.Shards;
@@ -131,8 +132,12 @@ class Routes {
                 .map(text -> LINE.decode(text.getBytes(UTF_8)))
                 .map(line -> new KeyedCommand<Command>(line.id(), requestId, line.order()));
         AtomicLong rejected = new AtomicLong();
-        LoadReport<Command> report =
-                orders.proposeAll(rows, 256, TIMEOUT, (row, state) -> rejected.addAndGet(isRejected(state) ? 1 : 0));
+        LoadReport<?> report;
+try {
+report = orders.proposeAll(rows, 256, TIMEOUT, (row, state) -> rejected.addAndGet(isRejected(state) ? 1 : 0));
+} catch (LoadFailedException e) {
+report = e.report();
+}
         List<String> failures = report.failures().stream()
                 .map(failure -> failure.command().key() + ": " + failure.cause().getMessage())
                 .toList();
