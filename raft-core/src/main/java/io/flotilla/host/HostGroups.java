@@ -41,6 +41,7 @@ import io.flotilla.request.CallerFuture;
 import io.flotilla.request.EngineThreads;
 import io.flotilla.request.Futures;
 import io.flotilla.request.LeaderCalls;
+import io.flotilla.request.Leadership;
 import io.flotilla.request.ReadyRequest;
 import io.flotilla.request.Request;
 import io.flotilla.request.SnapshotRequest;
@@ -499,6 +500,11 @@ public final class HostGroups implements Groups, LeaderCalls.Host {
     @Override
     public void setLeaderCalls(LeaderCalls leaderCalls) {
         engine.setLeaderCalls(leaderCalls);
+    }
+
+    @Override
+    public Leadership leadership() {
+        return new HostLeadership(engine, replicas);
     }
 
     @Override

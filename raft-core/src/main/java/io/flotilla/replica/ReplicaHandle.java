@@ -98,6 +98,8 @@ public final class ReplicaHandle {
 
     private volatile Divergence divergence = new Divergence();
     private volatile boolean declinesLeadership;
+    /** Whether another voter has a newer build of the application. */
+    private volatile boolean outdated;
 
     private volatile boolean failedForSpace;
     private volatile boolean invited;
@@ -369,10 +371,17 @@ public final class ReplicaHandle {
         declinesLeadership = true;
     }
 
+    /** Returns whether that is a change. */
+    public boolean setOutdated(boolean value) {
+        boolean changed = outdated != value;
+        outdated = value;
+        return changed;
+    }
+
     /** Whether another voter should lead, because of the state or its store, or as the application has said. */
     boolean shouldNotLead() {
         StateHome home = machine.home();
-        return declinesLeadership || isDamaged() || isDivergent() || (home != null && home.storeRefusal() != null);
+        return declinesLeadership || outdated || isDamaged() || isDivergent() || (home != null && home.storeRefusal() != null);
     }
 
     /** Whether the state is in a shared store that refuses writes, so that the next entry fails this replica. */

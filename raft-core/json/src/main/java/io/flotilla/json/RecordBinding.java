@@ -1,6 +1,5 @@
 package io.flotilla.json;
 
-import java.util.function.Supplier;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
@@ -15,6 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A record as an object with its components in the order of their names, without those that have their default. */
@@ -116,12 +116,13 @@ final class RecordBinding implements Binding {
      * @param ignoresOwn whether this record skips unknown fields, whatever the records within it do
      * @param initial gives the record whose values the absent fields take, or null for their defaults
      */
-    Object read(JsonParser in, boolean ignoresOwn, boolean ignoresUnknownFields, Supplier<@Nullable Object> initial) throws IOException {
+    Object read(JsonParser in, boolean ignoresOwn, boolean ignoresUnknownFields, Supplier<@Nullable Object> initial)
+            throws IOException {
         Refusal.require(in, JsonToken.START_OBJECT, "an object");
         @Nullable Object[] arguments = new Object[fields.size()];
         boolean[] seen = new boolean[arguments.length];
         int present = 0;
-String unknown = null;
+        String unknown = null;
         for (String name = in.nextFieldName(); name != null; name = in.nextFieldName()) {
             Field field = fields.get(name);
             if (field == null && (ignoresOwn || removed.contains(name))) {
@@ -137,22 +138,22 @@ String unknown = null;
                 throw new Refusal("duplicate field; remove one");
             } else {
                 seen[field.position] = true;
-present++;
+                present++;
                 arguments[field.position] =
                         in.nextToken() == JsonToken.VALUE_NULL ? null : field.binding.read(in, ignoresUnknownFields);
             }
         }
         Object source = present < arguments.length ? initial.get() : null;
-for (Field field : fields.values()) {
+        for (Field field : fields.values()) {
             // The writer has written all its fields, so a missing field may have been renamed.
             if (unknown != null && !seen[field.position] && defaults == Rules.Defaults.WRITTEN) {
                 throw Refusal.unknown("it has the unknown field " + Refusal.quote(unknown) + ", and lacks " + field.name
                         + "; keep the name of a renamed field with @StoredAs, or declare a removal with @Removed");
             }
             if (source != null && !seen[field.position]) {
-arguments[field.position] = valueOf(field, source);
-}
-if (arguments[field.position] == null) {
+                arguments[field.position] = valueOf(field, source);
+            }
+            if (arguments[field.position] == null) {
                 arguments[field.position] = field.binding.missing();
             }
         }

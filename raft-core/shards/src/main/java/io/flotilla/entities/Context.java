@@ -99,6 +99,10 @@ public interface Context<S extends Record> extends View<S> {
     /** Removes an index term of this id, if it has it. */
     void unindex(String term);
 
-    /** Stores an event until the service's sink has accepted it. */
+    /**
+     * Stores an event until the service's sink has accepted it.
+     *
+     * @throws IllegalArgumentException unless its record is nested in the entity, or named by its {@link Emits}
+     */
     void emit(Event event);
 }

@@ -7,9 +7,8 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Declares the events of an {@link Entity} whose records are not nested in it, as in {@code @Emits(Placed.class)}. The
- * schema test and {@link EventHandlers} see only declared events. An entity can still emit another one, and the server
- * then logs a warning.
+ * Declares the events of an {@link Entity} whose records are not nested in it, as in {@code @Emits(Placed.class)}. A
+ * call that emits an undeclared event fails.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

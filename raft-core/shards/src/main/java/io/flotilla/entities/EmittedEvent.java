@@ -3,6 +3,7 @@ package io.flotilla.entities;
 import io.flotilla.json.EntityJson;
 import io.flotilla.json.JsonCodecException;
 import io.flotilla.shards.EventSink;
+import io.flotilla.shards.format.EachEvent;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -10,7 +11,7 @@ import java.util.Optional;
  * An entity's {@link Event}, as the service's sink gets it. Its JSON is an object with all fields of the record, and
  * the record's name in {@code "@type"}.
  *
- * <p>Prefer {@link EventHandlers} to {@link #sink}, which deletes every event that its handler passes over.
+ * <p>{@link EventHandlers} can also reply, and run different ids concurrently.
  *
  * @param raw has the event's unique id, its position and its JSON
  */
@@ -22,10 +23,13 @@ public record EmittedEvent(io.flotilla.shards.Event raw) {
         void accept(EmittedEvent event) throws Exception;
     }
 
-    /** As {@link EventSink#forEach}. */
+    /**
+     * As {@link EventSink#forEach}. As a service's own sink, it gets only the events that this build declares. Another
+     * one waits for a build that does.
+     */
     public static EventSink sink(Handler handler) {
         Objects.requireNonNull(handler, "handler");
-        return EventSink.forEach(event -> handler.accept(new EmittedEvent(event)));
+        return new EachEvent(event -> handler.accept(new EmittedEvent(event)), true);
     }
 
     /** Returns the kind of the entity that has emitted the event. */

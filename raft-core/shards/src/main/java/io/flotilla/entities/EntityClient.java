@@ -2,12 +2,12 @@ package io.flotilla.entities;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.flotilla.shards.LoadFailedException;
 import io.flotilla.Codec;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupCodec;
 import io.flotilla.json.JsonCodecException;
 import io.flotilla.shards.KeyedCommand;
+import io.flotilla.shards.LoadFailedException;
 import io.flotilla.shards.LoadReport;
 import io.flotilla.shards.MatchPage;
 import io.flotilla.shards.Search;
@@ -169,13 +169,15 @@ public final class EntityClient<E extends Entity<?>> {
         } catch (LoadFailedException e) {
             List<LoadReport.Failure<C>> failures =
                     e.report().failures().stream().map(EntityClient::<C>ofInput).toList();
-            throw new LoadFailedException(new LoadReport<>(e.report().applied(), failures, e.report().complete()));
+            throw new LoadFailedException(
+                    new LoadReport<>(e.report().applied(), failures, e.report().complete()));
         }
     }
 
     @SuppressWarnings("unchecked") // the load has sent each input as its command
     private static <C> LoadReport.Failure<C> ofInput(LoadReport.Failure<?> failure) {
-        return new LoadReport.Failure<>(failure.index(), (KeyedCommand<C>) failure.command().command(), failure.cause());
+        return new LoadReport.Failure<>(
+                failure.index(), (KeyedCommand<C>) failure.command().command(), failure.cause());
     }
 
     /** A load encodes only commands, and every answer stands for the same value. */

@@ -2,22 +2,26 @@ package io.flotilla.entities;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.flotilla.json.RowJson;
 import io.flotilla.FlotillaException;
 import io.flotilla.json.EntityJson;
 import io.flotilla.json.JsonCodec;
 import io.flotilla.json.JsonCodecException;
+import io.flotilla.json.RowJson;
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.shards.PartitionReader;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.partition.OutsideLimits;
 import io.flotilla.shards.partition.UnhandledReturns;
+import io.flotilla.shards.recording.BuildNames;
+import io.flotilla.shards.recording.HandlerThread;
 import io.flotilla.shards.recording.LeaderMachine;
 import io.flotilla.shards.recording.Recorder;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Decodes calls, and passes each to the handler of its key's kind. Thread safe. */
@@ -57,7 +61,7 @@ final class EntityMachine implements LeaderMachine {
     @Override
     public byte[] call(byte[] payload, Recorder partition) throws Exception {
         Target target = targetOf(partition.key());
-        Object command = decode(target.kind.requests, payload);
+        Object command = decode(target.kind, target.kind.requests, payload);
         Handler handler = handlerOf(target, command, Handler.Role.COMMAND);
         return handler.encodeAnswer(run(handler, target, command, partition));
     }
@@ -65,7 +69,7 @@ final class EntityMachine implements LeaderMachine {
     @Override
     public void receive(byte[] payload, Recorder partition) throws Exception {
         Target target = targetOf(partition.key());
-        Object message = decode(target.kind.messages, payload);
+        Object message = decode(target.kind, target.kind.messages, payload);
         run(Objects.requireNonNull(target.kind.handlerOf(message.getClass())), target, message, partition);
     }
 
@@ -79,7 +83,7 @@ final class EntityMachine implements LeaderMachine {
             throws Exception {
         Target sender = targetOf(partition.key());
         Target rejecter = targetOf(receiver);
-        Object message = decode(rejecter.kind.messages, payload);
+        Object message = decode(rejecter.kind, rejecter.kind.messages, payload);
         Handler handler = sender.kind.handlerOfReturned(message.getClass());
         if (handler == null) {
             throw UnhandledReturns.lackOfHandler();
@@ -95,6 +99,25 @@ final class EntityMachine implements LeaderMachine {
         } catch (OutsideLimits | FlotillaException.Unsupported e) {
             return false; // this build lacks one of the kinds
         }
+    }
+
+    @Override
+    public BuildNames names() {
+        return BuildNames.union(models().stream().map(kind -> kind.names.all).toList());
+    }
+
+    @Override
+    public String obstacleOf(io.flotilla.shards.Event event, Predicate<Set<String>> mustWait) {
+        String kind = new EmittedEvent(event).kind();
+        String name = EntityJson.nameOfEvent(event.payload());
+        Served served = kinds.get(kind);
+        Set<String> unknown = served == null ? Set.of(kind) : served.kind.names.unknownInEvent(name, event.payload());
+        boolean waits = !unknown.isEmpty() && mustWait.test(unknown);
+        if (served == null || !served.kind.names.declaresEvent(name)) {
+            return "this build does not declare the event " + kind + "/" + name + "; deploy one that does, or run"
+                    + " flotilla events --skip " + event.id() + " --force";
+        }
+        return waits ? "the event " + kind + "/" + name + " has a newer field, and waits for a newer server" : "";
     }
 
     /** The kinds of the service. */
@@ -115,10 +138,11 @@ final class EntityMachine implements LeaderMachine {
         int start = kindLength(payload);
 
         Target target = targetOf(key);
-        Object query = decode(target.kind.requests, Arrays.copyOfRange(payload, start, payload.length));
+        Object query = decode(target.kind, target.kind.requests, Arrays.copyOfRange(payload, start, payload.length));
         Handler handler = handlerOf(target, query, Handler.Role.QUERY);
-        Object answer =
-                handler.call(target.entity, query, new StoredView<>(target.served,  target.id, partition));
+        StoredView<?> view = new StoredView<>(target.served, target.id, partition);
+        view.checkState(view.storedState());
+        Object answer = handler.call(target.entity, query, view);
         return answer == null ? null : handler.encodeAnswer(answer);
     }
 
@@ -133,8 +157,8 @@ final class EntityMachine implements LeaderMachine {
     }
 
     private @Nullable Object run(Handler handler, Target target, Object input, Recorder partition) throws Exception {
-        RecordedContext<?> context =
-                new RecordedContext<>(target.served,  target.id, partition, this::serves);
+        RecordedContext<?> context = new RecordedContext<>(target.served, target.id, partition, this::serves);
+        context.checkState(partition.peek(StoredView.STATE));
         Object answer = handler.call(target.entity, input, context);
         context.end();
         return answer;
@@ -154,13 +178,14 @@ final class EntityMachine implements LeaderMachine {
         }
         Served served = kinds.get(text.substring(0, slash));
         if (served == null) {
+            HandlerThread.onUnknown(Set.of(text.substring(0, slash)));
             throw new FlotillaException.Unsupported("key " + RowKeys.describe(key) + " has an unknown kind; use one of "
                     + kinds.keySet() + ", or deploy the build that has it");
         }
         return new Target(served, served.kind, served.entity, text.substring(slash + 1));
     }
 
-    private static Object decode(JsonCodec<Object> codec, byte[] json) {
+    private static Object decode(KindModel kind, JsonCodec<Object> codec, byte[] json) {
         try {
             return codec.decode(json);
         } catch (JsonCodecException e) {
@@ -168,9 +193,11 @@ final class EntityMachine implements LeaderMachine {
                 throw fromConstructor;
             }
             String reason = String.valueOf(e.getMessage());
-            throw EntityJson.isFromLaterBuild(e)
-                    ? new FlotillaException.Unsupported(reason)
-                    : new OutsideLimits(reason);
+            if (!EntityJson.isFromLaterBuild(e)) {
+                throw new OutsideLimits(reason);
+            }
+            HandlerThread.onUnknown(kind.names.inputs.unknownIn(json));
+            throw new FlotillaException.Unsupported(reason);
         }
     }
 

@@ -14,17 +14,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The names, handlers and codecs of one class of entities. Thread safe. */
 final class KindModel {
-    private static final Logger LOG = LoggerFactory.getLogger(Entities.class);
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,64}");
 
     private static final ClassValue<KindModel> MODELS = new ClassValue<>() {
@@ -50,11 +46,11 @@ final class KindModel {
     /** The commands and messages. */
     final JsonCodec<Object> messages;
 
+    final KindNames names;
+
     private final Map<Class<?>, Handler> handlers = new HashMap<>();
     private final Map<Class<?>, Handler> returns = new HashMap<>();
     private final Set<Class<?>> events = new LinkedHashSet<>();
-    /** The undeclared events of which the log has warned. */
-    private final Set<Class<?>> undeclared = ConcurrentHashMap.newKeySet();
 
     private final Map<String, Rows<?>> rows = new HashMap<>();
 
@@ -82,6 +78,7 @@ final class KindModel {
                 handlers.keySet().stream()
                         .filter(input -> !Query.class.isAssignableFrom(input))
                         .toList());
+        this.names = new KindNames(name, stateType, rows.values(), handlers.keySet(), events);
     }
 
     /**
@@ -152,11 +149,9 @@ final class KindModel {
     }
 
     byte[] encodeEvent(Event event) {
-        if (!emits(event.getClass()) && undeclared.add(event.getClass())) {
-            LOG.warn(
-                    "{} emits {}, which neither the schema test nor EventHandlers can see; name it in @Emits on the entity",
-                    type.getName(),
-                    event.getClass().getName());
+        if (!emits(event.getClass())) {
+            throw new IllegalArgumentException(type.getSimpleName() + " does not declare the event "
+                    + event.getClass().getName() + "; nest the record in the entity, or name it there in @Emits");
         }
         return eventsOf(event.getClass()).encode(event);
     }

@@ -121,7 +121,8 @@ public final class InMemoryShards {
 
             @Override
             public HandlerHost handlerHost() {
-                return new HandlerHost(new SlowCalls(ShardScheduler.SYSTEM), sender::equals, attempt -> {});
+                return new HandlerHost(
+                        new SlowCalls(ShardScheduler.SYSTEM), sender::equals, attempt -> {}, names -> false);
             }
         };
         this.machine = new ShardMachine(

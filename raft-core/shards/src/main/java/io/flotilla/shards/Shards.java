@@ -236,7 +236,7 @@ public final class Shards {
         }
         byte[] id = requestId == null ? new byte[0] : name("a request id", requestId);
         int seconds = retentionSeconds == 0 ? CALL_RETENTION_SECONDS : retentionSeconds;
-byte[] envelope = Envelope.extended(key, Math.max(0, version), id, seconds, sized(command));
+        byte[] envelope = Envelope.extended(key, Math.max(0, version), id, seconds, sized(command));
         return send(hash, envelope, true, Poll.millisOf(timeout));
     }
 

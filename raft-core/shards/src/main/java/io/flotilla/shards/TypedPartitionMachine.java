@@ -79,7 +79,8 @@ public abstract class TypedPartitionMachine<C, Q, R> implements PartitionMachine
     }
 
     @Override
-    public final Result onFailure(PartitionCommand command, Exception failure, PartitionReader partition) throws Exception {
+    public final Result onFailure(PartitionCommand command, Exception failure, PartitionReader partition)
+            throws Exception {
         return encode(reject(codec.commands().decode(command.payload()), failure, partition));
     }
 

@@ -165,7 +165,7 @@ public final class TypedShards<C, Q, R> {
             Duration timeout,
             BiConsumer<? super KeyedCommand<C>, ? super R> onResult) {
         Shards loading = shards.forLoads();
-BulkLoad<C, R> load = new BulkLoad<>(
+        BulkLoad<C, R> load = new BulkLoad<>(
                 commands,
                 window,
                 timeout,
@@ -178,10 +178,10 @@ BulkLoad<C, R> load = new BulkLoad<>(
             running = Failures.await(load.advance());
         }
         LoadReport<C> report = load.report();
-if (!report.failures().isEmpty()) {
-throw new LoadFailedException(report);
-}
-return report;
+        if (!report.failures().isEmpty()) {
+            throw new LoadFailedException(report);
+        }
+        return report;
     }
 
     private MatchPage<R> decodePage(MatchPage<byte[]> page) {

@@ -31,8 +31,11 @@ final class ClientConfiguration {
     }
 
     @Bean
-    Shards flotillaShards(ClusterClient client, CallbackThreads callbacks, Environment environment, ResourceLoader resources) {
-return FlotillaProperties.ofClient(environment, resources).withRetention(Shards.of(client)).withCallbacksOn(callbacks.ofApplication());
+    Shards flotillaShards(
+            ClusterClient client, CallbackThreads callbacks, Environment environment, ResourceLoader resources) {
+        return FlotillaProperties.ofClient(environment, resources)
+                .withRetention(Shards.of(client))
+                .withCallbacksOn(callbacks.ofApplication());
     }
 
     @Bean

@@ -24,12 +24,12 @@ final class FlotillaProperties {
     private static final String GROUPS = "groups";
     private static final String VERSION = "application.version";
     private static final String RETENTION = "retention";
-private static final String MEMORY = "state.memory.bytes";
+    private static final String MEMORY = "state.memory.bytes";
 
     static final List<String> SERVER =
             withSwitches(Stream.concat(ServerSettings.names().stream(), Stream.of(GROUPS, VERSION, MEMORY, RETENTION)));
-    static final List<String> CLIENT =
-            withSwitches(Stream.of("deployment", "seeds", "name", "tls.ca", "tls.certificate", "tls.key", "insecure", RETENTION));
+    static final List<String> CLIENT = withSwitches(
+            Stream.of("deployment", "seeds", "name", "tls.ca", "tls.certificate", "tls.key", "insecure", RETENTION));
 
     private static final List<String> PEERS = List.of("initial.members", "seeds");
     private static final long MIN_MEMORY_BYTES = 8 << 20;

@@ -29,7 +29,7 @@ final class InMemoryConfiguration {
 
     @Bean
     Shards flotillaShards(InMemoryShards memory, Environment environment, ResourceLoader resources) {
-return FlotillaProperties.ofTest(environment, resources).withRetention(memory.shards());
+        return FlotillaProperties.ofTest(environment, resources).withRetention(memory.shards());
     }
 
     @Bean

@@ -25,12 +25,12 @@ final class PropertyValues {
 
     /** Returns the time as a settings file has it. */
     static String time(Property property) {
-Duration time = duration(property);
-return time.compareTo(MAX_IN_MILLIS) <= 0 ? time.toMillis() + "ms" : time.toSeconds() + "s";
-}
+        Duration time = duration(property);
+        return time.compareTo(MAX_IN_MILLIS) <= 0 ? time.toMillis() + "ms" : time.toSeconds() + "s";
+    }
 
-static Duration duration(Property property) {
-String remedy = "write a time as a whole number with its unit, such as 500ms, 2s, 10m, 1h, 1d or PT2S";
+    static Duration duration(Property property) {
+        String remedy = "write a time as a whole number with its unit, such as 500ms, 2s, 10m, 1h, 1d or PT2S";
         // Spring Boot would read check.interval=3600 as milliseconds.
         if (property.text().matches("[+-]?0*[1-9][0-9]*")) {
             throw property.refused(remedy);
@@ -38,8 +38,8 @@ String remedy = "write a time as a whole number with its unit, such as 500ms, 2s
         Duration time = property.convert(property.text().replaceFirst("^([0-9]+) ", "$1"), Duration.class, remedy);
         if (time.isNegative() || time.toNanosPart() % 1_000_000 != 0) {
             throw property.refused("write a time of zero or more whole milliseconds");
-}
-return time;
+        }
+        return time;
     }
 
     /** Spring Boot's {@code MB} is a settings file's {@code MiB}. */

@@ -163,11 +163,11 @@ class Routes {
                 .map(line -> new KeyedCommand<>(line.id(), requestId, line.order()));
         AtomicLong rejected = new AtomicLong();
         LoadReport<?> report;
-try {
-report = orders.load(rows, 256, (row, rejection) -> rejected.incrementAndGet());
-} catch (LoadFailedException e) {
-report = e.report();
-}
+        try {
+            report = orders.load(rows, 256, (row, rejection) -> rejected.incrementAndGet());
+        } catch (LoadFailedException e) {
+            report = e.report();
+        }
         List<String> failures = report.failures().stream()
                 .map(failure -> "%s: %s (line %s)"
                         .formatted(

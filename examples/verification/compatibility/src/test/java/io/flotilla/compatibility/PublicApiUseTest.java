@@ -12,6 +12,7 @@ import io.flotilla.logdb.LmdbLogDb;
 import io.flotilla.request.CallerFuture;
 import io.flotilla.request.EngineThreads;
 import io.flotilla.request.LeaderCalls;
+import io.flotilla.request.Leadership;
 import io.flotilla.request.OutOfMemoryExit;
 import io.flotilla.request.TaskThread;
 import io.flotilla.server.ClusterServer;
@@ -42,6 +43,7 @@ class PublicApiUseTest {
             CallerFuture.class.getName(),
             LeaderCalls.class.getName(),
             LeaderCalls.Host.class.getName(),
+            Leadership.class.getName(),
             OutOfMemoryExit.class.getName());
 
     @ParameterizedTest

@@ -2,6 +2,7 @@ package io.flotilla.shards.client;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupCaller;
+import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.client.ManagedSessions;
 import io.flotilla.config.Limits;
@@ -347,6 +348,8 @@ public final class Router implements Sender {
         private long leaderTimeoutMs = FIRST_LEADER_TIMEOUT_MS;
 
         private boolean hasWaited;
+        /** A host first asks its own replica, whose build may be too old for the key. */
+        private boolean isRefusedQuery;
 
         Call(long hash, byte[] request, boolean command, long timeoutMs) {
             this.hash = hash;
@@ -383,7 +386,9 @@ public final class Router implements Sender {
         }
 
         private void read(long group, Duration left) {
-            CompletableFuture<byte @Nullable []> answer = caller.query(group, request, left);
+            CompletableFuture<byte @Nullable []> answer = isRefusedQuery && caller instanceof NodeHost host
+                    ? host.reads().onLeader(group, request, left).<byte @Nullable []>thenApply(byte[].class::cast)
+                    : caller.query(group, request, left);
             Attempt attempt = begin(hash, group, owner -> {
                 answer.cancel(false);
                 await(owner, null);
@@ -472,6 +477,7 @@ public final class Router implements Sender {
             if (failure != null) {
                 onFailure(group, Failures.cause(failure));
             } else if (Envelope.isRefusal(data)) {
+                isRefusedQuery = !command;
                 await(
                         group,
                         "it is in transit, or waits for a slow handler, or its group waits for a reconciliation or an upgrade");

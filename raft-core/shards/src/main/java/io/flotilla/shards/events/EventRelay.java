@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -55,14 +56,19 @@ public final class EventRelay implements EventDelivery {
     /** The handler of the events that have been failing for {@code afterMs}. */
     public record Undeliverable(long afterMs, EventSink.FailureHandler handler) {}
 
-    /** What the relays of a host share. The suppliers throw while the host is not open. */
+    /**
+     * What a relay needs from its host. The suppliers throw while the host is not open.
+     *
+     * @param obstacle why this build may not deliver an event; empty if it may
+     */
     public record Context(
             Supplier<NodeHost> host,
             Supplier<Shards> shards,
             SinkCalls sink,
             @Nullable Undeliverable undeliverable,
             ShardScheduler scheduler,
-            Duration timeout) {}
+            Duration timeout,
+            Function<Event, String> obstacle) {}
 
     private final long group;
     private final Context context;

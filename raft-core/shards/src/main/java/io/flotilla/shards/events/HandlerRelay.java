@@ -392,6 +392,7 @@ public final class HandlerRelay implements EventDelivery {
         private SinkCalls.@Nullable Delivered obstacleOf(Event event, @Nullable String own) {
             Unstorable known = unstorable;
             if (own == null) {
+                var unused = context.obstacle().apply(event); // a newer server may know the event
                 String problem = routes.of(event) instanceof HandlerSink.Missing missing
                         ? missing.problem()
                         : "its handler replies, and the group is not in format 5 yet";

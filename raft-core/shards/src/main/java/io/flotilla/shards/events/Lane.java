@@ -100,7 +100,8 @@ final class Lane {
 
     /** Delivers events of the page that was read last. */
     CompletableFuture<SinkCalls.Delivered> deliver(List<Event> events) {
-        return context.sink().deliver(events, context.shards().get(), blockedCalls, begin(events));
+        return deliverKnown(
+                events, known -> context.sink().deliver(known, context.shards().get(), blockedCalls, begin(known)));
     }
 
     /** As {@link #deliver}, for a parked key; see {@link SinkCalls#retry}. */
@@ -112,15 +113,31 @@ final class Lane {
     /** @param mustPause cancels the batch too */
     CompletableFuture<SinkCalls.Delivered> retry(
             @Nullable EventSink target, List<Event> events, AtomicInteger blockedOfKey, BooleanSupplier mustPause) {
-        BooleanSupplier cancelled = begin(events);
-        return context.sink()
-                .retry(
-                        target,
-                        events,
-                        context.shards().get(),
-                        blockedCalls,
-                        blockedOfKey,
-                        () -> cancelled.getAsBoolean() || mustPause.getAsBoolean());
+        return deliverKnown(events, known -> {
+            BooleanSupplier cancelled = begin(known);
+            return context.sink()
+                    .retry(
+                            target,
+                            known,
+                            context.shards().get(),
+                            blockedCalls,
+                            blockedOfKey,
+                            () -> cancelled.getAsBoolean() || mustPause.getAsBoolean());
+        });
+    }
+
+    /** Ends a batch before its first event that this build may not deliver. That event then parks its key. */
+    private CompletableFuture<SinkCalls.Delivered> deliverKnown(
+            List<Event> events, Function<List<Event>, CompletableFuture<SinkCalls.Delivered>> delivery) {
+        for (int i = 0; i < events.size(); i++) {
+            String obstacle = context.obstacle().apply(events.get(i));
+            if (!obstacle.isEmpty()) {
+                return i > 0
+                        ? delivery.apply(events.subList(0, i))
+                        : CompletableFuture.completedFuture(new SinkCalls.Delivered(0, obstacle, null, true, 0));
+            }
+        }
+        return delivery.apply(events);
     }
 
     /** Returns the cancellation of a batch with these events. */

@@ -58,7 +58,7 @@ public interface LeaderWork extends MeasuredWrites.Listener {
 
     /** Called once. */
     default HandlerHost handlerHost() {
-        return new HandlerHost(new SlowCalls(ShardScheduler.SYSTEM), caller -> false, attempt -> {});
+        return new HandlerHost(new SlowCalls(ShardScheduler.SYSTEM), caller -> false, attempt -> {}, names -> false);
     }
 
     /** A slow timer has ended an entry early, so further timers may be due. */

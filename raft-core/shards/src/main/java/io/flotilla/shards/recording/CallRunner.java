@@ -44,7 +44,8 @@ final class CallRunner {
     }
 
     /**
-     * Returns the result in its envelope. Throws if the storage has failed.
+     * Returns the result in its envelope; a refusal if the call is left to a newer build. Throws if the storage has
+     * failed.
      *
      * @param endBatch ends the batch without this call, on another thread; this method then throws {@link Detached}
      */
@@ -97,15 +98,15 @@ final class CallRunner {
     }
 
     private byte[] runHandler(CallWatch.Kind kind, Recorder partition, Call call) {
-        HandlerThread thread = HandlerThread.enter(partition.key(), host.reachesOwnService());
+        HandlerThread thread = HandlerThread.enter(partition.key(), host);
         try {
             byte[] answer = call.run(partition);
             partition.count(answer.length);
             partition.close();
-            return Objects.requireNonNull(Envelope.answer(answer));
+            return Objects.requireNonNull(thread.mustWait() ? Envelope.refusal() : Envelope.answer(answer));
         } catch (Throwable e) { // user code may throw anything
             partition.close();
-            return resultOf(kind, partition.key(), e);
+            return thread.mustWait() ? Envelope.refusal() : resultOf(kind, partition.key(), e);
         } finally {
             thread.leave();
         }

@@ -4,8 +4,9 @@ import io.flotilla.FlotillaException;
 import io.flotilla.request.EngineThreads;
 import io.flotilla.request.TaskThread;
 import io.flotilla.shards.format.RowKeys;
+import io.flotilla.shards.partition.MustWait;
 import java.util.Map;
-import java.util.function.Predicate;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.MDC;
 
@@ -14,7 +15,7 @@ public final class HandlerThread {
     private static final ThreadLocal<@Nullable HandlerThread> CURRENT = new ThreadLocal<>();
 
     private final byte[] key;
-    private final Predicate<Object> reachesOwnService;
+    private final HandlerHost host;
     private final @Nullable HandlerThread outer = CURRENT.get();
     private final Thread thread = Thread.currentThread();
     private final String name = thread.getName();
@@ -23,10 +24,11 @@ public final class HandlerThread {
     private final @Nullable TaskThread taskThread = EngineThreads.taskThread();
     private final boolean wasInterrupted = thread.isInterrupted();
     private final @Nullable Map<String, String> mdc = MDC.getCopyOfContextMap();
+    private boolean mustWait;
 
-    private HandlerThread(byte[] key, Predicate<Object> reachesOwnService) {
+    private HandlerThread(byte[] key, HandlerHost host) {
         this.key = key;
-        this.reachesOwnService = reachesOwnService;
+        this.host = host;
     }
 
     /**
@@ -35,16 +37,34 @@ public final class HandlerThread {
      */
     public static void requireOutsideHandler(Object caller) {
         HandlerThread current = CURRENT.get();
-        if (current != null && current.reachesOwnService.test(caller)) {
+        if (current != null && current.host.reachesOwnService().test(caller)) {
             throw new FlotillaException.InvalidRequest("a handler of key " + RowKeys.describe(current.key)
                     + " has called its own service, but a handler can run more than once, and must not wait for other keys;"
                     + " use send of its context, or emit an event");
         }
     }
 
+    /**
+     * Called when the running handler meets names that this build does not know; does nothing for none.
+     *
+     * @throws MustWait if the call is left to another server
+     */
+    public static void onUnknown(Set<String> names) {
+        HandlerThread current = names.isEmpty() ? null : CURRENT.get();
+        if (current != null && (current.mustWait || current.host.mustWait().test(names))) {
+            current.mustWait = true;
+            throw new MustWait("a newer build has written " + names);
+        }
+    }
+
+    /** Whether the call must have no result, even if its handler has caught the exception. */
+    boolean mustWait() {
+        return mustWait;
+    }
+
     /** {@link #leave} must follow in a {@code finally} block. */
-    static HandlerThread enter(byte[] key, Predicate<Object> reachesOwnService) {
-        HandlerThread entered = new HandlerThread(key, reachesOwnService);
+    static HandlerThread enter(byte[] key, HandlerHost host) {
+        HandlerThread entered = new HandlerThread(key, host);
         CURRENT.set(entered);
         if (entered.taskThread != null) {
             // A handler may wait for another service, because its group goes on without this thread.

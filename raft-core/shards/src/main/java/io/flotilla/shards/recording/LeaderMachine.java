@@ -2,6 +2,7 @@ package io.flotilla.shards.recording;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.rocksdb.WriteView;
+import io.flotilla.shards.Event;
 import io.flotilla.shards.Partition;
 import io.flotilla.shards.PartitionCommand;
 import io.flotilla.shards.PartitionMachine;
@@ -10,6 +11,8 @@ import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.Failures;
 import io.flotilla.shards.partition.OutsideLimits;
 import io.flotilla.statemachine.Result;
+import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * An application that only the leader runs. Its calls need not be deterministic, and can run more than once. They may
@@ -63,6 +66,15 @@ public interface LeaderMachine extends PartitionMachine {
 
     /** Whether the sender has a handler for this message if it returns. It runs no code of the application. */
     boolean takesBack(byte[] sender, byte[] receiver, byte[] message);
+
+    BuildNames names();
+
+    /**
+     * Why an event must wait; empty if this build may deliver it. It runs no code of the application.
+     *
+     * @param mustWait whether work with these unknown names is left to another server
+     */
+    String obstacleOf(Event event, Predicate<Set<String>> mustWait);
 
     /** The machine without the observers of a test. */
     default LeaderMachine unwrapped() {

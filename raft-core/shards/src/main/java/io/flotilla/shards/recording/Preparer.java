@@ -388,6 +388,11 @@ public final class Preparer {
             }
 
             private boolean add(Input input, Recorder partition, byte[] digest, byte[] result) {
+                if (Envelope.isRefusal(result)) { // as behind a slow handler, so that its client repeats it in order
+                    onRefused(input);
+                    entry.skip();
+                    return false;
+                }
                 boolean isFinal = Envelope.isFinal(result);
                 return entry.add(partition, partition.finish(digest, result), isFinal ? input.hiddenRow() : null)
                         && isFinal;

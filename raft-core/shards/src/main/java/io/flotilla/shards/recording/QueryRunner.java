@@ -43,13 +43,17 @@ public final class QueryRunner implements Queries {
         }
         RevocableView view = new RevocableView(partition.store());
         RunningCall running = new RunningCall(group, CallWatch.Kind.READ, key, watch.nowMs(), view, () -> {});
-        HandlerThread thread = HandlerThread.enter(key, host.reachesOwnService());
+        HandlerThread thread = HandlerThread.enter(key, host);
         try {
             slowCalls.add(running);
-            return application.lookup(query, partition.in(view));
+            byte[] answer = application.lookup(query, partition.in(view));
+            requireAnswerable(thread);
+            return answer;
         } catch (FlotillaException.Rejected | FlotillaException.Unsupported | OutsideLimits e) {
+            requireAnswerable(thread);
             throw e;
         } catch (Exception | Error e) {
+            requireAnswerable(thread);
             failures.log(CallWatch.Kind.READ, key, e);
             throw e;
         } finally {
@@ -59,6 +63,12 @@ public final class QueryRunner implements Queries {
             if (!isDetached) {
                 watch.end(CallWatch.Kind.READ, key, running.startMs);
             }
+        }
+    }
+
+    private static void requireAnswerable(HandlerThread thread) {
+        if (thread.mustWait()) {
+            throw new MustWait("the query is left to a newer build");
         }
     }
 }

@@ -4,7 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.rocksdb.ReadView;
+import io.flotilla.shards.Event;
+import io.flotilla.shards.partition.MustWait;
+import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,6 +67,16 @@ public record WatchedEntities(LeaderMachine machine, BiConsumer<String, Throwabl
     }
 
     @Override
+    public BuildNames names() {
+        return machine.names();
+    }
+
+    @Override
+    public String obstacleOf(Event event, Predicate<Set<String>> mustWait) {
+        return machine.obstacleOf(event, mustWait);
+    }
+
+    @Override
     public LeaderMachine unwrapped() {
         return machine.unwrapped();
     }
@@ -70,7 +84,7 @@ public record WatchedEntities(LeaderMachine machine, BiConsumer<String, Throwabl
     private void watch(String what, Recorder partition, Call call) throws Exception {
         try {
             call.run();
-        } catch (FlotillaException.Rejected | FlotillaException.Unsupported e) {
+        } catch (FlotillaException.Rejected | FlotillaException.Unsupported | MustWait e) {
             throw e; // an Unsupported must end with the deploy, or its message stays undelivered
         } catch (Exception | Error e) {
             onBug.accept(what + " of key \"" + new String(partition.key(), UTF_8) + "\" threw " + e, e);

@@ -70,7 +70,8 @@ final class ReplicaComparison {
 
             @Override
             public Result compensate(PartitionCommand command, Exception cause, Partition view) throws Exception {
-                return lastResort("the command", true, view, partition -> machine.compensate(command, cause, partition));
+                return lastResort(
+                        "the command", true, view, partition -> machine.compensate(command, cause, partition));
             }
 
             @Override

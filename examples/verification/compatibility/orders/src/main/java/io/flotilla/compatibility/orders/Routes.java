@@ -133,11 +133,12 @@ class Routes {
                 .map(line -> new KeyedCommand<Command>(line.id(), requestId, line.order()));
         AtomicLong rejected = new AtomicLong();
         LoadReport<?> report;
-try {
-report = orders.proposeAll(rows, 256, TIMEOUT, (row, state) -> rejected.addAndGet(isRejected(state) ? 1 : 0));
-} catch (LoadFailedException e) {
-report = e.report();
-}
+        try {
+            report = orders.proposeAll(
+                    rows, 256, TIMEOUT, (row, state) -> rejected.addAndGet(isRejected(state) ? 1 : 0));
+        } catch (LoadFailedException e) {
+            report = e.report();
+        }
         List<String> failures = report.failures().stream()
                 .map(failure -> failure.command().key() + ": " + failure.cause().getMessage())
                 .toList();

@@ -1,0 +1,62 @@
+package io.flotilla.entities;
+
+import io.flotilla.json.EntityJson;
+import io.flotilla.json.NameTree;
+import io.flotilla.shards.recording.BuildNames;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** The names that this build knows of one kind, and the search for others in its JSON. Immutable. */
+final class KindNames {
+    final BuildNames all;
+    final NameTree state;
+    final NameTree inputs;
+
+    private final String kind;
+    private final Map<String, NameTree> rows = new HashMap<>();
+    private final Map<String, NameTree> events = new HashMap<>();
+
+    KindNames(
+            String kind,
+            Class<?> stateType,
+            Collection<Rows<?>> collections,
+            Collection<Class<?>> inputTypes,
+            Collection<Class<?>> eventTypes) {
+        this.kind = kind;
+        Set<String> removed = new TreeSet<>();
+        Set<String> stored = new TreeSet<>();
+        Set<String> sent = new TreeSet<>(Set.of(kind));
+        NameTree.Names ofStored = new NameTree.Names(stored, removed);
+        NameTree.Names ofSent = new NameTree.Names(sent, removed);
+        state = NameTree.of(BuildNames.root(kind + " state"), stateType, ofStored);
+        for (Rows<?> each : collections) {
+            rows.put(each.name, NameTree.of(BuildNames.root(kind + " rows " + each.name), each.type, ofStored));
+        }
+        inputs = NameTree.ofChoice(BuildNames.root(kind + " input"), inputTypes, ofSent);
+        for (Class<?> each : eventTypes) {
+            events.put(EntityJson.nameOf(each), NameTree.of(pathOfEvent(EntityJson.nameOf(each)), each, ofSent));
+        }
+        all = new BuildNames(stored, sent, removed);
+    }
+
+    Set<String> unknownInRow(Rows<?> collection, byte[] json) {
+        NameTree tree = rows.get(collection.name);
+        return tree == null ? Set.of() : tree.unknownIn(json);
+    }
+
+    boolean declaresEvent(String name) {
+        return events.containsKey(name);
+    }
+
+    Set<String> unknownInEvent(String name, byte[] json) {
+        NameTree tree = events.get(name);
+        return tree == null ? Set.of(pathOfEvent(name)) : tree.unknownIn(json);
+    }
+
+    private String pathOfEvent(String name) {
+        return BuildNames.root(kind + " event " + name);
+    }
+}

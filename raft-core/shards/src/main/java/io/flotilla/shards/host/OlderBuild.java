@@ -1,0 +1,146 @@
+package io.flotilla.shards.host;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.GroupInfo;
+import io.flotilla.NodeHost;
+import io.flotilla.ReplicaRole;
+import io.flotilla.request.LeaderCalls;
+import io.flotilla.shards.ShardScheduler;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides for one replica what becomes of work with a field, an event or a command that its build does not know. While
+ * a voter knows the name and can lead, the work waits, and the replica declines the leadership in favour of that
+ * voter. Otherwise this build does the work. Thread safe, and no method blocks.
+ */
+public final class OlderBuild {
+    private static final Duration TRANSFER = Duration.ofSeconds(3);
+    /** For this long after a failed transfer, its target counts as unable to lead. */
+    private static final long UNABLE_MS = 5_000;
+
+    private final long group;
+    private final PeerBuilds peers;
+    private final ShardScheduler scheduler;
+    private final Supplier<@Nullable NodeHost> host;
+
+    // Guarded by this.
+    /** The names for which the replica declines. A peer's build has each, so callers cannot add others. */
+    private final Set<String> met = new TreeSet<>();
+
+    private final Map<String, Long> unableUntilMs = new HashMap<>();
+    private long term = -1;
+    /** An answer from before this term may be from before the start of the server that has written the name. */
+    private long termSinceMs;
+
+    private boolean transferring;
+
+    /** @param voter null if none is known to have a name and to be able to lead */
+    private record Successor(@Nullable String voter, Set<String> names, boolean awaitsAnswer) {}
+
+    /** @param host gives null until the host is open */
+    public OlderBuild(long group, PeerBuilds peers, ShardScheduler scheduler, Supplier<@Nullable NodeHost> host) {
+        this.group = group;
+        this.peers = peers;
+        this.scheduler = scheduler;
+        this.host = host;
+    }
+
+    /** Whether work with these unknown names must wait: for the voters' answers, or for a newer leader. */
+    public synchronized boolean mustWait(Set<String> names) {
+        NodeHost open = host.get();
+        GroupInfo info = open == null ? null : infoOf(open);
+        if (open == null || info == null) {
+            return true;
+        }
+        Successor successor = find(info, names);
+        if (successor.voter == null) {
+            return successor.awaitsAnswer;
+        }
+        if (met.addAll(names.stream().filter(successor.names::contains).toList())) {
+            peers.watch(this, true);
+            scheduler.schedule(0, this::review);
+        }
+        return true;
+    }
+
+    /** Hands the leadership over, or ends the declining if no newer voter is left. */
+    synchronized void review() {
+        NodeHost open = host.get();
+        GroupInfo info = open == null ? null : infoOf(open);
+        if (open == null || info == null) {
+            met.clear();
+            peers.watch(this, false);
+            return;
+        }
+        Successor successor = find(info, met);
+        String voter = successor.voter;
+        if (voter == null && successor.awaitsAnswer) {
+            return;
+        }
+        ((LeaderCalls.Host) open.groups()).leadership().setOutdated(group, voter != null);
+        if (voter == null) {
+            met.clear();
+            peers.watch(this, false);
+        } else if (info.replicaRole() == ReplicaRole.LEADER && !transferring) {
+            transferring = true;
+            var unused = open.groups()
+                    .transferLeadership(group, voter, TRANSFER)
+                    .whenComplete((done, failure) ->
+                            onTransferEnded(voter, info.leader().term(), failure != null));
+        }
+    }
+
+    /** A transfer also fails if another voter has become the leader, which says nothing against its target. */
+    private synchronized void onTransferEnded(String voter, long fromTerm, boolean failed) {
+        transferring = false;
+        NodeHost open = host.get();
+        GroupInfo info = open == null ? null : infoOf(open);
+        if (failed && info != null && info.leader().term() == fromTerm) {
+            unableUntilMs.put(voter, scheduler.nowMs() + UNABLE_MS);
+        }
+    }
+
+    private Successor find(GroupInfo info, Set<String> names) {
+        long nowMs = scheduler.nowMs();
+        if (info.leader().term() != term) {
+            term = info.leader().term();
+            termSinceMs = nowMs;
+        }
+        unableUntilMs.values().removeIf(untilMs -> untilMs <= nowMs);
+        Successor found = new Successor(null, Set.of(), false);
+        // Each group begins with another voter, so that the newer servers share the leaderships.
+        var voters = new ArrayList<>(info.membership().voters().entrySet());
+        Collections.rotate(voters, (int) (group % Math.max(1, voters.size())));
+        for (Map.Entry<Long, String> voter : voters) {
+            if (voter.getKey() == info.replicaId() || unableUntilMs.containsKey(voter.getValue())) {
+                continue;
+            }
+            PeerBuilds.Answer answer = peers.answerOf(voter.getValue(), termSinceMs);
+            if (found.voter != null) {
+                continue; // the others are still asked, in case this one stops
+            } else if (answer == null) {
+                found = new Successor(null, Set.of(), true);
+            } else if (answer.groups().contains(group) && !Collections.disjoint(answer.names(), names)) {
+                found = new Successor(voter.getValue(), answer.names(), false);
+            }
+        }
+        return found;
+    }
+
+    /** Null if the replica does not run. */
+    private @Nullable GroupInfo infoOf(NodeHost open) {
+        try {
+            return open.info(group);
+        } catch (FlotillaException e) {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,37 @@
+package io.flotilla.host;
+
+import io.flotilla.engine.Engine;
+import io.flotilla.engine.worker.Control;
+import io.flotilla.host.replicas.LocalReplicas;
+import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.replica.ServingState;
+import io.flotilla.request.Leadership;
+import java.util.List;
+
+/** The {@link Leadership} of a host. */
+record HostLeadership(Engine engine, LocalReplicas replicas) implements Leadership {
+    @Override
+    public List<Long> groupsThatItCanLead() {
+        return !engine.health().acceptsLeaders()
+                ? List.of()
+                : replicas.all().stream()
+                        .filter(HostLeadership::canLead)
+                        .map(handle -> handle.config().groupId())
+                        .toList();
+    }
+
+    @Override
+    public void setOutdated(long groupId, boolean outdated) {
+        ReplicaHandle handle = replicas.get(groupId);
+        if (handle != null && handle.setOutdated(outdated)) {
+            engine.workers().of(groupId).submit(new Control.LeadershipDeclined(handle));
+        }
+    }
+
+    private static boolean canLead(ReplicaHandle handle) {
+        return handle.status().isActive()
+                && !handle.isStuck()
+                && !handle.isDamaged()
+                && (handle.serving() == ServingState.SERVING || handle.serving() == ServingState.LAGGING);
+    }
+}
