@@ -1,5 +1,6 @@
 package io.flotilla.host;
 
+import java.time.Duration;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.worker.Control;
 import io.flotilla.host.replicas.LocalReplicas;
@@ -28,7 +29,24 @@ record HostLeadership(Engine engine, LocalReplicas replicas) implements Leadersh
         }
     }
 
-    private static boolean canLead(ReplicaHandle handle) {
+    @Override
+public void pauseCommands(long groupId, Duration limit) {
+ReplicaHandle handle = replicas.get(groupId);
+long nowNs = engine.network().clock().nanoTime();
+if (handle != null && !handle.areCommandsPaused(nowNs)) {
+handle.pauseCommandsUntil(nowNs + limit.toNanos());
+}
+}
+
+@Override
+public void resumeCommands(long groupId) {
+ReplicaHandle handle = replicas.get(groupId);
+if (handle != null) {
+handle.pauseCommandsUntil(Long.MIN_VALUE);
+}
+}
+
+private static boolean canLead(ReplicaHandle handle) {
         return handle.status().isActive()
                 && !handle.isStuck()
                 && !handle.isDamaged()

@@ -354,8 +354,8 @@ final class PendingRequests {
                 }
                 mayHaveLargeCommands = false; // the feature is recorded in this log, or no proposal needs it
             }
-            if (clock == null || !clock.isStarting()) {
-                hasMoreToAppend = batcher.append(raft, proposals, replica.groupUid(), clock, nowNs, services);
+            if ((clock == null || !clock.isStarting()) && !handle.areCommandsPaused(services.nowNs())) {
+hasMoreToAppend = batcher.append(raft, proposals, replica.groupUid(), clock, nowNs, services);
             }
             return;
         }

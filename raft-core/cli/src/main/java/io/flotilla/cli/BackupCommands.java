@@ -1,5 +1,6 @@
 package io.flotilla.cli;
 
+import picocli.CommandLine.Option;
 import io.flotilla.ClusterClient;
 import io.flotilla.server.Backup;
 import io.flotilla.server.ClusterAdmin;
@@ -22,7 +23,8 @@ final class BackupCommands {
                 + (backup.groups().size() - system) + (system == 0 ? " groups, " : " groups and the shard map, ")
                 + Action.size(backup.bytes()) + ", required version "
                 + backup.requiredVersion()
-                + (backup.isConsistentCut()
+                + (Boolean.TRUE.equals(backup.pointInTime()) ? "; one point in time" : "")
++ (backup.isConsistentCut()
                         ? "; a consistent cut of all messages and events"
                         : system == 0
                                 ? ""
@@ -34,10 +36,13 @@ final class BackupCommands {
         @Parameters(paramLabel = "DIR")
         Path directory = Path.of("");
 
-        @Override
-        int run(ClusterClient client) {
+        @Option(names = "--allow-per-group", description = "Succeed even if the shards could not be cut at one point in time.")
+boolean allowsPerGroup;
+
+@Override
+int run(ClusterClient client) {
             ClusterAdmin admin = ClusterAdmin.of(client);
-            Backup backup = admin.backup(directory, longTimeout(admin), this::progress);
+            Backup backup = admin.backup(directory, longTimeout(admin), allowsPerGroup, this::progress);
             print(backup, "Wrote " + describe(backup));
             return 0;
         }

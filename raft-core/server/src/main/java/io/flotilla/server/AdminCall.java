@@ -76,7 +76,15 @@ record AdminCall<R>(String name, ClientAccess.Role role, Class<R> answer) {
     static final AdminCall<Boolean> END_HOLD = of("end-hold", ADMIN, Boolean.class);
     /** Takes {@link Request#ofExport}. Repeat it until it is done. {@link #EXPORT_CUT} then opens the cut. */
     static final AdminCall<Export> CUT = of("cut", ADMIN, Export.class);
-    /** As {@link #EXPORT}, but fails if the server has no cut of this name. */
+    /**
+     * Takes {@link Request#ofGroups}; see {@link CommandPause}. Answers the last entry of each that the server leads.
+     */
+static final AdminCall<Positions> PAUSE = of("pause", ADMIN, Positions.class);
+/** Takes {@link Request#ofGroups}. */
+static final AdminCall<Done> END_PAUSE = of("end-pause", ADMIN, Done.class);
+/** Takes {@link Request#ofGroups}. Answers the term and the applied index of each replica after its cut. */
+static final AdminCall<Positions> CUT_ALL = of("cut-all", ADMIN, Positions.class);
+/** As {@link #EXPORT}, but fails if the server has no cut of this name. */
     static final AdminCall<Export> EXPORT_CUT = of("export-cut", ADMIN, Export.class);
     /** Keeps the cuts whose names start with {@code text}, or ends them if {@code force} is set. */
     static final AdminCall<Done> KEEP_CUTS = of("keep-cuts", ADMIN, Done.class);
@@ -129,7 +137,12 @@ record AdminCall<R>(String name, ClientAccess.Role role, Class<R> answer) {
             return new Request("", 1, 0, 0, "", tokens, false);
         }
 
-        static Request ofExport(String name, long groupId) {
+        /** @param prefix begins the name of each cut, and the group id ends it */
+static Request ofGroups(String prefix, List<Long> groups) {
+return new Request("", 1, 0, 0, prefix, groups.stream().map(String::valueOf).toList(), false);
+}
+
+static Request ofExport(String name, long groupId) {
             return of(groupId, name);
         }
 
@@ -146,7 +159,12 @@ record AdminCall<R>(String name, ClientAccess.Role role, Class<R> answer) {
             return number;
         }
 
-        /** Of {@link #ofVersion}. */
+        /** Of {@link #ofGroups}. */
+List<Long> groupIds() {
+return texts.stream().map(Long::valueOf).toList();
+}
+
+/** Of {@link #ofVersion}. */
         long version() {
             return number;
         }
@@ -180,7 +198,11 @@ record AdminCall<R>(String name, ClientAccess.Role role, Class<R> answer) {
 
     record Failures(List<CommandFailure> commands) {}
 
-    record Holds(List<BackupHold> byExtension) {}
+    record Position(long term, long index) {}
+
+record Positions(SortedMap<Long, Position> byGroup) {}
+
+record Holds(List<BackupHold> byExtension) {}
 
     /** @param ask the initial member that creates the cluster's id, if the caller must ask that one; otherwise empty */
     record Init(boolean created, String ask) {}

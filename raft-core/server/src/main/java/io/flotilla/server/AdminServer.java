@@ -127,7 +127,11 @@ final class AdminServer {
             return new Done();
         });
         serve(AdminCall.END_HOLD, request -> server.extensions().endHold(request.texts(), request.timeout()));
-        serveAsync(AdminCall.CUT, request -> exports.cut(request.text(), request.groupId(), request.timeout()));
+        PausedLeaders leaders = new PausedLeaders(host);
+serveAsync(AdminCall.PAUSE, request -> leaders.pause(request.groupIds()));
+serveAsync(AdminCall.END_PAUSE, request -> CompletableFuture.completedFuture(leaders.resume(request.groupIds())));
+serveAsync(AdminCall.CUT_ALL, request -> exports.cutAll(request.text(), request.groupIds()));
+serveAsync(AdminCall.CUT, request -> exports.cut(request.text(), request.groupId(), request.timeout()));
         serveAsync(
                 AdminCall.EXPORT_CUT,
                 request -> exports.exportCut(request.text(), request.groupId(), request.timeout()));

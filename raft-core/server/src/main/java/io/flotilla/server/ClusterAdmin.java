@@ -344,17 +344,27 @@ public final class ClusterAdmin {
 
     /**
      * Writes a backup of all groups while the service runs. It has every write that was acknowledged before this call.
-     * Each group is consistent in itself, but not with the others. It fails after a minute, or {@code timeout} if that
-     * is shorter, in which all exports of some group have failed. It waits for a slow export.
+     * The shards are cut at one point in time, for which their commands wait up to 2 s, up to three times. Any other
+     * group is consistent only in itself. It fails after a minute, or {@code timeout} if that is shorter, in which all
+     * exports of some group have failed. It waits for a slow export.
      *
      * @param directory absent, empty, or left by a backup that did not finish
      * @throws FlotillaException.BadDirectory if it has other files, or cannot be written
-     * @throws FlotillaException.SnapshotFailed if an export hangs, once its server reports the replica as stuck
-     */
-    public Backup backup(Path directory, Duration timeout, Consumer<String> progress) {
+     * @throws FlotillaException.SnapshotFailed if an export hangs, once its server reports the replica as stuck. Also
+     *     after the backup is written, if its shards are not one point in time
+*/
+public Backup backup(Path directory, Duration timeout, Consumer<String> progress) {
+return backup(directory, timeout, false, progress);
+}
+
+/**
+* As {@link #backup(Path, Duration, Consumer)}.
+*
+* @param allowsPerGroup whether to return a backup whose shards are not {@linkplain Backup#pointInTime one point in time}
+*/
+public Backup backup(Path directory, Duration timeout, boolean allowsPerGroup, Consumer<String> progress) {
         return new BackupWriter(
-                        caller, directory, Deadline.after(timeout), progress, () -> groups(Duration.ofMinutes(1)))
-                .run();
+                        caller, directory, Deadline.after(timeout), progress, () -> groups(Duration.ofMinutes(1))).run(allowsPerGroup);
     }
 
     private List<GroupStatus> page(long firstId, int limit, Deadline deadline) {

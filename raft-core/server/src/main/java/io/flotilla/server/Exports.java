@@ -1,5 +1,11 @@
 package io.flotilla.server;
 
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.SortedMap;
+import io.flotilla.GroupInfo;
 import io.flotilla.FlotillaException;
 import io.flotilla.OpenSnapshot;
 import io.flotilla.Outcome;
@@ -33,7 +39,9 @@ final class Exports {
     private static final int MAX_EXPORTS = 4;
     /** Bounds the cuts that wait for their download. Enough for a few backups of the largest sharded service. */
     private static final int MAX_CUTS = 4_096;
-    /** The verification of a checkpoint opens its files. */
+    /** A cut mostly waits for its leader, and all cuts must fit into one {@link CommandPause}. */
+private static final int CUTS_AT_ONCE = 64;
+/** The verification of a checkpoint opens its files. */
     private static final int DESCRIPTORS = 256;
 
     private static final long IDLE_NS = TimeUnit.SECONDS.toNanos(30);
@@ -60,8 +68,10 @@ final class Exports {
     }
 
     private final ServerParts server;
-    /** One thread for each export, as many for cuts, and one that ends the idle ones. */
-    private final ScheduledThreadPoolExecutor threads;
+    /** Two threads for each export, and one that ends the idle ones. */
+private final ScheduledThreadPoolExecutor threads;
+
+private final ThreadPoolExecutor cutters;
 
     /** Guarded by itself. */
     private final Map<String, Export> exports = new HashMap<>();
@@ -71,6 +81,8 @@ final class Exports {
         this.threads = new ScheduledThreadPoolExecutor(2 * MAX_EXPORTS + 1, task -> server.newThread("export", task));
         threads.setKeepAliveTime(10, TimeUnit.SECONDS);
         threads.allowCoreThreadTimeOut(true);
+this.cutters = new ThreadPoolExecutor(CUTS_AT_ONCE, CUTS_AT_ONCE, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> server.newThread("cut", task));
+cutters.allowCoreThreadTimeOut(true);
     }
 
     /** Starts an export unless it exists, and answers when it is done, or after half of the timeout. */
@@ -88,22 +100,37 @@ final class Exports {
 
     /** Starts a cut unless it exists, and answers as {@link #export} does. */
     CompletableFuture<AdminCall.Export> cut(String name, long groupId, Duration timeout) {
-        Export export;
-        synchronized (exports) {
-            export = exports.get(name);
-            if (export == null) {
-                if (exports.size() >= MAX_CUTS) {
-                    throw new FlotillaException.Busy("server " + server.id() + " already keeps " + MAX_CUTS + " cuts");
-                }
-                CompletableFuture<SnapshotCut> cut =
-                        start(name, () -> server.host().groups().cutSnapshot(groupId));
-                export = add(name, new Export(cut, cut));
-            }
-        }
-        return answer(export, groupId, export.resource.thenApply(cut -> new AdminCall.Export(true, 0, 0, "")), timeout);
+        Export export = beginCut(name, groupId, this::requireResources);
+return answer(export, groupId, export.resource.thenApply(cut -> new AdminCall.Export(true, 0, 0, "")), timeout);
     }
 
-    /** As {@link #export}, for an export or a cut that exists. */
+    /** Cuts these groups concurrently, and answers the term and the applied index of each replica after its cut. */
+CompletableFuture<AdminCall.Positions> cutAll(String prefix, List<Long> groups) {
+CompletableFuture<?> checked = CompletableFuture.runAsync(this::requireResources, threads);
+SortedMap<Long, AdminCall.Position> positions = new ConcurrentSkipListMap<>();
+return CompletableFuture.allOf(groups.stream()
+.map(group -> beginCut(prefix + group, group, () -> Await.get(checked)).resource.thenRun(() -> {
+GroupInfo info = server.host().info(group);
+positions.put(group, new AdminCall.Position(info.leader().term(), info.appliedIndex()));
+}))
+.toArray(CompletableFuture<?>[]::new))
+.thenApply(done -> new AdminCall.Positions(positions));
+}
+
+private Export beginCut(String name, long groupId, Runnable check) {
+synchronized (exports) {
+Export export = exports.get(name);
+if (export != null) {
+return export;
+} else if (exports.size() >= MAX_CUTS) {
+throw new FlotillaException.Busy("server " + server.id() + " already keeps " + MAX_CUTS + " cuts");
+}
+CompletableFuture<SnapshotCut> cut = start(name, check, () -> server.host().groups().cutSnapshot(groupId), cutters);
+return add(name, new Export(cut, cut));
+}
+}
+
+/** As {@link #export}, for an export or a cut that exists. */
     CompletableFuture<AdminCall.Export> exportCut(String name, long groupId, Duration timeout) {
         Export export;
         CompletableFuture<OpenSnapshot> opened;
@@ -169,6 +196,7 @@ final class Exports {
 
     void close() {
         threads.shutdownNow();
+cutters.shutdownNow();
         keepCuts("", false);
     }
 
@@ -212,29 +240,36 @@ final class Exports {
     }
 
     private <T> CompletableFuture<T> start(String name, Supplier<T> work) {
+return start(name, this::requireResources, work, threads);
+}
+
+private <T> CompletableFuture<T> start(String name, Runnable check, Supplier<T> work, Executor on) {
         if (!name.matches("[a-z0-9-]{1,64}")) {
             throw new FlotillaException.InvalidRequest("malformed name of an export");
         }
         return CompletableFuture.supplyAsync(
                 () -> {
                     try {
-                        OpenFiles files = OpenFiles.measure();
-                        for (String shortage :
-                                List.of(spaceShortage(), files.shortage(Math.min(DESCRIPTORS, files.limit() / 8)))) {
-                            if (!shortage.isEmpty()) {
-                                throw new IOException(shortage);
-                            }
-                        }
-                        return work.get();
-                    } catch (IOException | RuntimeException e) {
+                        check.run();
+return work.get();
+} catch (RuntimeException e) {
                         throw new FlotillaException.Unavailable(
                                 Outcome.NOT_APPLIED,
                                 "server " + server.id() + " cannot export it: " + e.getMessage(),
                                 e);
-                    }
-                },
-                threads);
-    }
+}
+},
+on);
+}
+
+private void requireResources() {
+OpenFiles files = OpenFiles.measure();
+for (String shortage : List.of(spaceShortage(), files.shortage(Math.min(DESCRIPTORS, files.limit() / 8)))) {
+if (!shortage.isEmpty()) {
+throw new FlotillaException.Busy(shortage);
+}
+}
+}
 
     private void endWhenIdle(String name, Export export) {
         synchronized (exports) {

@@ -1,0 +1,45 @@
+package io.flotilla.server;
+
+import io.flotilla.GroupInfo;
+import io.flotilla.NodeHost;
+import io.flotilla.request.LeaderCalls;
+import io.flotilla.request.Leadership;
+import io.flotilla.server.AdminCall.Position;
+import io.flotilla.server.AdminCall.Positions;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/** The leaders' part of a {@link CommandPause}. Thread safe, and no method blocks. */
+record PausedLeaders(NodeHost host) {
+    /** Answers the term and the last index of those groups that this server leads. */
+    CompletableFuture<Positions> pause(List<Long> groups) {
+        groups.forEach(group -> leadership().pauseCommands(group, CommandPause.LIMIT));
+        // Each call passes through the group's worker, which has then published its last append.
+        return CompletableFuture.allOf(groups.stream()
+                        .map(group -> host.ready(group, CommandPause.LIMIT))
+                        .toArray(CompletableFuture<?>[]::new))
+                .thenApply(ready -> positionsOf(groups));
+    }
+
+    AdminCall.Done resume(List<Long> groups) {
+        groups.forEach(leadership()::resumeCommands);
+        return new AdminCall.Done();
+    }
+
+    private Positions positionsOf(List<Long> groups) {
+        SortedMap<Long, Position> positions = new TreeMap<>();
+        for (long group : groups) {
+            GroupInfo info = host.info(group);
+            if (info.leader().replicaId() == info.replicaId()) {
+                positions.put(group, new Position(info.leader().term(), info.lastIndex()));
+            }
+        }
+        return new Positions(positions);
+    }
+
+    private Leadership leadership() {
+        return ((LeaderCalls.Host) host.groups()).leadership();
+    }
+}
