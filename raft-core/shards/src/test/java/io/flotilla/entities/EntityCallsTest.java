@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import io.flotilla.shards.LoadFailedException;
 import io.flotilla.FlotillaException;
 import io.flotilla.FlotillaException.CallFailed;
 import io.flotilla.FlotillaException.InvalidRequest;
@@ -337,10 +339,10 @@ class EntityCallsTest {
         };
         List<String> rejected = new ArrayList<>();
 
-        LoadReport<Box.Run> report = boxes.load(
+        LoadReport<?> report = assertThrows(LoadFailedException.class, () -> boxes.load(
                 Stream.of("b", "a", "a", "", "c").map(id -> new KeyedCommand<>(id, new Box.Run(1))),
                 4,
-                (command, rejection) -> rejected.add(command.key() + " " + rejection.code()));
+                (command, rejection) -> rejected.add(command.key() + " " + rejection.code()))).report();
 
         assertThat(report.applied()).isEqualTo(4);
         assertThat(report.failures())

@@ -4,6 +4,8 @@ import static io.flotilla.shards.ShardStage.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import org.junit.jupiter.api.function.Executable;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.config.Limits;
@@ -47,8 +49,12 @@ class BulkLoadTest {
         }
     };
 
-    @Test
-    void loadReportsEachResultAndFailure() {
+    private static LoadReport<?> reportOfFailed(Executable load) {
+return assertThrows(LoadFailedException.class, load).report();
+}
+
+@Test
+void loadReportsEachResultAndFailure() {
         List<String> results = new ArrayList<>();
         List<KeyedCommand<Script>> commands = List.of(
                 new KeyedCommand<>("k", "id", new Script("put a")),
@@ -57,7 +63,7 @@ class BulkLoadTest {
                 new KeyedCommand<>("k", new Script("timer t -1")),
                 new KeyedCommand<>("k", new Script("put c")));
 
-        LoadReport<Script> report = shards.proposeAll(commands, 3, TIMEOUT, (command, result) -> results.add(result));
+        LoadReport<?> report = reportOfFailed(() -> shards.proposeAll(commands, 3, TIMEOUT, (command, result) -> results.add(result)));
 
         assertThat(results).containsExactly("a", "a", "ac");
         assertThat(report.applied()).isEqualTo(3);
@@ -70,8 +76,7 @@ class BulkLoadTest {
 
     @Test
     void endlessFailuresStopTheLoad() {
-        LoadReport<Script> report =
-                shards.proposeAll(Stream.generate(() -> new KeyedCommand<>("", new Script(""))), 10);
+        LoadReport<?> report = reportOfFailed(() -> shards.proposeAll(Stream.generate(() -> new KeyedCommand<>("", new Script(""))), 10));
 
         assertThat(report.complete()).isFalse();
         assertThat(report.failures()).hasSize(LoadReport.MAX_FAILURES + 9);

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.entities.Rows;
 import io.flotilla.FlotillaException;
 import io.flotilla.entities.Command;
 import io.flotilla.entities.Context;
@@ -51,6 +52,21 @@ class EntityFaultsTest extends ShardFaults {
         record Send(String to, String text) implements Command<Void> {}
 
         record Note(String text) implements Message {}
+
+record CountNotes() implements Command<Integer> {}
+
+static final Rows<Note> NOTES = Rows.of("notes", Note.class);
+
+int on(CountNotes count, Context<State> job) {
+runs++;
+inHandler.run();
+try {
+job.put(NOTES, "only", new Note(""));
+return 1;
+} catch (RuntimeException e) {
+return -1;
+}
+}
 
         int on(Count count, Context<State> job) {
             runs++;
@@ -143,7 +159,8 @@ class EntityFaultsTest extends ShardFaults {
     @Test
     void storageFailureIsNoResultEvenIfItIsCaught() {
         EntityClient<Job> jobs = start(false);
-        int[] failures = {2};
+        int[] failures = {0};
+inHandler = () -> failures[0] = runs <= 2 ? 1 : 0;
         cluster.aroundPreparing = (group, batch, store, prepare) -> prepare.run(batch, new ReadView() {
             @Override
             public byte @Nullable [] get(byte[] key) {
@@ -159,8 +176,8 @@ class EntityFaultsTest extends ShardFaults {
             }
         });
 
-        assertThat(cluster.await(jobs.call("a", "request", new Job.Count(0)))).isOne();
-        assertThat(runs).isEqualTo(3);
+        assertThat(cluster.await(jobs.call("a", "request", new Job.CountNotes()))).isOne();
+assertThat(runs).isEqualTo(3);
     }
 
     /** The sessions repeat the calls whose answers are lost with the old leader. */

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OlderBuild {
     private static final Duration TRANSFER = Duration.ofSeconds(3);
-    /** For this long after a failed transfer, its target counts as unable to lead. */
-    private static final long UNABLE_MS = 5_000;
+    /** After transfers have failed for this long, their target counts for as long as unable to lead. */
+private static final long UNABLE_MS = 10_000;
 
     private final long group;
     private final PeerBuilds peers;
@@ -36,7 +36,10 @@ public final class OlderBuild {
     private final Set<String> met = new TreeSet<>();
 
     private final Map<String, Long> unableUntilMs = new HashMap<>();
-    private long term = -1;
+    /** By voter: when the first of its failed transfers in this term has ended. */
+private final Map<String, Long> failingSinceMs = new HashMap<>();
+
+private long term = -1;
     /** An answer from before this term may be from before the start of the server that has written the name. */
     private long termSinceMs;
 
@@ -98,13 +101,15 @@ public final class OlderBuild {
         }
     }
 
-    /** A transfer also fails if another voter has become the leader, which says nothing against its target. */
+    /** One failure says little against the target, because another transfer may have come first. */
     private synchronized void onTransferEnded(String voter, long fromTerm, boolean failed) {
         transferring = false;
         NodeHost open = host.get();
         GroupInfo info = open == null ? null : infoOf(open);
-        if (failed && info != null && info.leader().term() == fromTerm) {
-            unableUntilMs.put(voter, scheduler.nowMs() + UNABLE_MS);
+        long nowMs = scheduler.nowMs();
+if (failed && info != null && info.leader().term() == fromTerm && nowMs - failingSinceMs.computeIfAbsent(voter, first -> nowMs) >= UNABLE_MS) {
+failingSinceMs.remove(voter);
+unableUntilMs.put(voter, nowMs + UNABLE_MS);
         }
     }
 
@@ -113,6 +118,7 @@ public final class OlderBuild {
         if (info.leader().term() != term) {
             term = info.leader().term();
             termSinceMs = nowMs;
+failingSinceMs.clear();
         }
         unableUntilMs.values().removeIf(untilMs -> untilMs <= nowMs);
         Successor found = new Successor(null, Set.of(), false);

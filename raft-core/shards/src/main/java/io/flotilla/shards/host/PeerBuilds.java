@@ -34,7 +34,7 @@ public final class PeerBuilds {
     /** Spares an id with a field that no build knows a wait at each of its calls. */
     private static final long KEEP_ASKING_MS = 60_000;
 
-    private static final Duration ASK = Duration.ofSeconds(1);
+    private static final Duration ASK = Duration.ofMillis(1_500);
 
     /**
      * A server's last answer. One that has failed, or is from release 0.12, has no groups.

@@ -98,7 +98,7 @@ final class CallRunner {
     }
 
     private byte[] runHandler(CallWatch.Kind kind, Recorder partition, Call call) {
-        HandlerThread thread = HandlerThread.enter(partition.key(), host);
+        HandlerThread thread = HandlerThread.enter(partition.key(), host.reachesOwnService(), host.mustWait());
         try {
             byte[] answer = call.run(partition);
             partition.count(answer.length);

@@ -1,5 +1,6 @@
 package io.flotilla.shards.recording;
 
+import java.util.function.Predicate;
 import io.flotilla.FlotillaException;
 import io.flotilla.request.EngineThreads;
 import io.flotilla.request.TaskThread;
@@ -15,7 +16,8 @@ public final class HandlerThread {
     private static final ThreadLocal<@Nullable HandlerThread> CURRENT = new ThreadLocal<>();
 
     private final byte[] key;
-    private final HandlerHost host;
+    private final Predicate<Object> reachesOwnService;
+private final Predicate<Set<String>> isLeftToOthers;
     private final @Nullable HandlerThread outer = CURRENT.get();
     private final Thread thread = Thread.currentThread();
     private final String name = thread.getName();
@@ -26,9 +28,10 @@ public final class HandlerThread {
     private final @Nullable Map<String, String> mdc = MDC.getCopyOfContextMap();
     private boolean mustWait;
 
-    private HandlerThread(byte[] key, HandlerHost host) {
+    private HandlerThread(byte[] key, Predicate<Object> reachesOwnService, Predicate<Set<String>> isLeftToOthers) {
         this.key = key;
-        this.host = host;
+        this.reachesOwnService = reachesOwnService;
+this.isLeftToOthers = isLeftToOthers;
     }
 
     /**
@@ -37,7 +40,7 @@ public final class HandlerThread {
      */
     public static void requireOutsideHandler(Object caller) {
         HandlerThread current = CURRENT.get();
-        if (current != null && current.host.reachesOwnService().test(caller)) {
+        if (current != null && current.reachesOwnService.test(caller)) {
             throw new FlotillaException.InvalidRequest("a handler of key " + RowKeys.describe(current.key)
                     + " has called its own service, but a handler can run more than once, and must not wait for other keys;"
                     + " use send of its context, or emit an event");
@@ -51,7 +54,7 @@ public final class HandlerThread {
      */
     public static void onUnknown(Set<String> names) {
         HandlerThread current = names.isEmpty() ? null : CURRENT.get();
-        if (current != null && (current.mustWait || current.host.mustWait().test(names))) {
+        if (current != null && (current.mustWait || current.isLeftToOthers.test(names))) {
             current.mustWait = true;
             throw new MustWait("a newer build has written " + names);
         }
@@ -63,8 +66,8 @@ public final class HandlerThread {
     }
 
     /** {@link #leave} must follow in a {@code finally} block. */
-    static HandlerThread enter(byte[] key, HandlerHost host) {
-        HandlerThread entered = new HandlerThread(key, host);
+    static HandlerThread enter(byte[] key, Predicate<Object> reachesOwnService, Predicate<Set<String>> isLeftToOthers) {
+        HandlerThread entered = new HandlerThread(key, reachesOwnService, isLeftToOthers);
         CURRENT.set(entered);
         if (entered.taskThread != null) {
             // A handler may wait for another service, because its group goes on without this thread.

@@ -43,7 +43,7 @@ public final class QueryRunner implements Queries {
         }
         RevocableView view = new RevocableView(partition.store());
         RunningCall running = new RunningCall(group, CallWatch.Kind.READ, key, watch.nowMs(), view, () -> {});
-        HandlerThread thread = HandlerThread.enter(key, host);
+        HandlerThread thread = HandlerThread.enter(key, host.reachesOwnService(), host.mustWait());
         try {
             slowCalls.add(running);
             byte[] answer = application.lookup(query, partition.in(view));

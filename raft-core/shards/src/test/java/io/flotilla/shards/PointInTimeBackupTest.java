@@ -1,0 +1,128 @@
+package io.flotilla.shards;
+
+import static io.flotilla.shards.ShardStage.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import io.flotilla.request.LeaderCalls;
+import io.flotilla.NodeHost;
+import io.flotilla.ClusterClient;
+import io.flotilla.FlotillaException;
+import io.flotilla.rocksdb.ReadView;
+import io.flotilla.rocksdb.RocksDbStores;
+import io.flotilla.rocksdb.WriteView;
+import io.flotilla.server.Backup;
+import io.flotilla.server.ClusterAdmin;
+import io.flotilla.server.ServerSettings;
+import io.flotilla.server.StoppedServer;
+import io.flotilla.statemachine.Result;
+import io.flotilla.transport.NettyTransport;
+import io.flotilla.transport.NettyTransportConfig;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiConsumer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Backups of a real server with eight groups, under load. */
+@Tag("long")
+class PointInTimeBackupTest {
+    private static final byte[] ONE = {1};
+
+    private final Path root;
+    private Consumer<NodeHost> beforeCuts = host -> {};
+
+PointInTimeBackupTest(@TempDir Path root) {
+        this.root = root;
+    }
+
+    @Test
+    void backupHasNoWriteWithoutAnEarlierOne() throws IOException {
+        List<Path> backups = List.of(root.resolve("first"), root.resolve("second"));
+        run(settings("live"), (shards, admin) -> {
+            WriteChain chain = new WriteChain((key, id) -> shards.propose(Lists.bytes(key), id, ONE, TIMEOUT));
+            for (Path backup : backups) {
+                int before = chain.acknowledged();
+                await().atMost(TIMEOUT).until(() -> chain.acknowledged() > before + 50);
+                assertThat(admin.backup(backup, TIMEOUT, line -> {}).pointInTime()).isTrue();
+            }
+            assertThat(chain.failures()).isZero();
+            chain.stop();
+        });
+        for (Path backup : backups) {
+            ServerSettings restored = settings("from-" + backup.getFileName());
+            StoppedServer.restore(restored, backup, line -> {});
+            run(restored, (shards, admin) -> {
+                List<Long> writes = WriteChain.KEYS.stream()
+                        .map(key -> shards.read(Lists.bytes(key), ONE, TIMEOUT).join())
+                        .map(all -> (long) Objects.requireNonNull(all).length)
+                        .toList();
+                assertThat(writes).allMatch(count -> count >= 3);
+                assertThat(WriteChain.hasHole(writes)).as("a hole in %s", writes).isFalse();
+            });
+        }
+    }
+
+    @Test
+    void commandsBeforeEachCutGiveACompleteBackupAndAnError() throws IOException {
+        Path backup = root.resolve("backup");
+        beforeCuts = host -> {
+host.info().groups().forEach(group -> ((LeaderCalls.Host) host.groups()).leadership().resumeCommands(group.groupId()));
+Shards.of(host).propose(ONE, ONE, TIMEOUT).join();
+};
+run(settings("live"), (shards, admin) -> {
+List<String> lines = new ArrayList<>();
+assertThatThrownBy(() -> admin.backup(backup, TIMEOUT, lines::add))
+.isInstanceOf(FlotillaException.SnapshotFailed.class)
+.hasMessageContainingAll("not one point in time", "2 s", "--allow-per-group");
+assertThat(lines).filteredOn(line -> line.startsWith("cutting all groups again")).hasSize(2);
+assertThat(admin.backup(root.resolve("allowed"), TIMEOUT, true, line -> {}).pointInTime()).isFalse();
+});
+Backup written = Backup.verify(backup, line -> {});
+        assertThat(written.pointInTime()).isFalse();
+        assertThat(written.isConsistentCut()).isTrue();
+    }
+
+    private ServerSettings settings(String name) throws IOException {
+        try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            return ServerSettings.builder(root.resolve(name))
+                    .deployment(name)
+                    .id("a")
+                    .listenAddress("127.0.0.1:" + probe.getLocalPort())
+                    .build();
+        }
+    }
+
+    private void run(ServerSettings settings, BiConsumer<Shards, ClusterAdmin> test) {
+        CompletableFuture<NodeHost> host = new CompletableFuture<>();
+try (var stores = new RocksDbStores(settings.stateDirectory(), 16 << 20);
+                var server = ShardServer.builder(
+                                settings,
+                                ShardService.builder(stores, Lists::new).groups(8).build())
+                        .access(request -> {
+if (request.service().endsWith("cut-all")) {
+beforeCuts.accept(host.join());
+}
+}).start();
+                var client = ClusterClient.connect(
+                        settings.deployment(),
+                        List.of(settings.listenAddress()),
+                        NettyTransport.factory(NettyTransportConfig.loopback()))) {
+            server.ready(TIMEOUT).join();
+host.complete(server.host());
+            test.accept(Shards.of(client), ClusterAdmin.of(client));
+        }
+    }
+}
