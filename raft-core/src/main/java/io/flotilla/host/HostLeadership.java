@@ -1,12 +1,12 @@
 package io.flotilla.host;
 
-import java.time.Duration;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.worker.Control;
 import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ServingState;
 import io.flotilla.request.Leadership;
+import java.time.Duration;
 import java.util.List;
 
 /** The {@link Leadership} of a host. */
@@ -30,23 +30,23 @@ record HostLeadership(Engine engine, LocalReplicas replicas) implements Leadersh
     }
 
     @Override
-public void pauseCommands(long groupId, Duration limit) {
-ReplicaHandle handle = replicas.get(groupId);
-long nowNs = engine.network().clock().nanoTime();
-if (handle != null && !handle.areCommandsPaused(nowNs)) {
-handle.pauseCommandsUntil(nowNs + limit.toNanos());
-}
-}
+    public void pauseCommands(long groupId, Duration limit) {
+        ReplicaHandle handle = replicas.get(groupId);
+        long nowNs = engine.network().clock().nanoTime();
+        if (handle != null && !handle.areCommandsPaused(nowNs)) {
+            handle.pauseCommandsUntil(nowNs + limit.toNanos());
+        }
+    }
 
-@Override
-public void resumeCommands(long groupId) {
-ReplicaHandle handle = replicas.get(groupId);
-if (handle != null) {
-handle.pauseCommandsUntil(Long.MIN_VALUE);
-}
-}
+    @Override
+    public void resumeCommands(long groupId) {
+        ReplicaHandle handle = replicas.get(groupId);
+        if (handle != null) {
+            handle.pauseCommandsUntil(Long.MIN_VALUE);
+        }
+    }
 
-private static boolean canLead(ReplicaHandle handle) {
+    private static boolean canLead(ReplicaHandle handle) {
         return handle.status().isActive()
                 && !handle.isStuck()
                 && !handle.isDamaged()

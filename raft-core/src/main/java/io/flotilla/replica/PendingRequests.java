@@ -355,7 +355,7 @@ final class PendingRequests {
                 mayHaveLargeCommands = false; // the feature is recorded in this log, or no proposal needs it
             }
             if ((clock == null || !clock.isStarting()) && !handle.areCommandsPaused(services.nowNs())) {
-hasMoreToAppend = batcher.append(raft, proposals, replica.groupUid(), clock, nowNs, services);
+                hasMoreToAppend = batcher.append(raft, proposals, replica.groupUid(), clock, nowNs, services);
             }
             return;
         }

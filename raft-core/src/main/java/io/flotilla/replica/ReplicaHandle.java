@@ -101,7 +101,7 @@ public final class ReplicaHandle {
     /** Whether another voter has a newer build of the application. */
     private volatile boolean outdated;
 
-private volatile long commandsPausedUntilNs = Long.MIN_VALUE;
+    private volatile long commandsPausedUntilNs = Long.MIN_VALUE;
 
     private volatile boolean failedForSpace;
     private volatile boolean invited;
@@ -381,19 +381,23 @@ private volatile long commandsPausedUntilNs = Long.MIN_VALUE;
     }
 
     /** @param ns on the real clock; {@code Long.MIN_VALUE} ends the pause */
-public void pauseCommandsUntil(long ns) {
-commandsPausedUntilNs = ns;
-}
+    public void pauseCommandsUntil(long ns) {
+        commandsPausedUntilNs = ns;
+    }
 
-/** Whether a leader lets its proposals wait, for a backup. */
-public boolean areCommandsPaused(long nowNs) {
-return nowNs < commandsPausedUntilNs;
-}
+    /** Whether a leader lets its proposals wait, for a backup. */
+    public boolean areCommandsPaused(long nowNs) {
+        return nowNs < commandsPausedUntilNs;
+    }
 
-/** Whether another voter should lead, because of the state or its store, or as the application has said. */
+    /** Whether another voter should lead, because of the state or its store, or as the application has said. */
     boolean shouldNotLead() {
         StateHome home = machine.home();
-        return declinesLeadership || outdated || isDamaged() || isDivergent() || (home != null && home.storeRefusal() != null);
+        return declinesLeadership
+                || outdated
+                || isDamaged()
+                || isDivergent()
+                || (home != null && home.storeRefusal() != null);
     }
 
     /** Whether the state is in a shared store that refuses writes, so that the next entry fails this replica. */

@@ -11,8 +11,8 @@ public interface Leadership {
     /** Sets whether the local replica leads only while no other voter can. Does nothing if there is no replica. */
     void setOutdated(long groupId, boolean outdated);
 
-/** Lets proposals wait in the local replica while it leads, for this long at most. Extends no running pause. */
-void pauseCommands(long groupId, Duration limit);
+    /** Lets proposals wait in the local replica while it leads, for this long at most. Extends no running pause. */
+    void pauseCommands(long groupId, Duration limit);
 
-void resumeCommands(long groupId);
+    void resumeCommands(long groupId);
 }

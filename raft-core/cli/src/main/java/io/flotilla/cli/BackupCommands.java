@@ -1,6 +1,5 @@
 package io.flotilla.cli;
 
-import picocli.CommandLine.Option;
 import io.flotilla.ClusterClient;
 import io.flotilla.server.Backup;
 import io.flotilla.server.ClusterAdmin;
@@ -9,6 +8,7 @@ import io.flotilla.server.StoppedServer;
 import java.nio.file.Path;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The commands that take, verify and restore backups. */
@@ -24,7 +24,7 @@ final class BackupCommands {
                 + Action.size(backup.bytes()) + ", required version "
                 + backup.requiredVersion()
                 + (Boolean.TRUE.equals(backup.pointInTime()) ? "; one point in time" : "")
-+ (backup.isConsistentCut()
+                + (backup.isConsistentCut()
                         ? "; a consistent cut of all messages and events"
                         : system == 0
                                 ? ""
@@ -36,11 +36,13 @@ final class BackupCommands {
         @Parameters(paramLabel = "DIR")
         Path directory = Path.of("");
 
-        @Option(names = "--allow-per-group", description = "Succeed even if the shards could not be cut at one point in time.")
-boolean allowsPerGroup;
+        @Option(
+                names = "--allow-per-group",
+                description = "Succeed even if the shards could not be cut at one point in time.")
+        boolean allowsPerGroup;
 
-@Override
-int run(ClusterClient client) {
+        @Override
+        int run(ClusterClient client) {
             ClusterAdmin admin = ClusterAdmin.of(client);
             Backup backup = admin.backup(directory, longTimeout(admin), allowsPerGroup, this::progress);
             print(backup, "Wrote " + describe(backup));

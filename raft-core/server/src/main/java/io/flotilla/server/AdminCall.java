@@ -79,12 +79,12 @@ record AdminCall<R>(String name, ClientAccess.Role role, Class<R> answer) {
     /**
      * Takes {@link Request#ofGroups}; see {@link CommandPause}. Answers the last entry of each that the server leads.
      */
-static final AdminCall<Positions> PAUSE = of("pause", ADMIN, Positions.class);
-/** Takes {@link Request#ofGroups}. */
-static final AdminCall<Done> END_PAUSE = of("end-pause", ADMIN, Done.class);
-/** Takes {@link Request#ofGroups}. Answers the term and the applied index of each replica after its cut. */
-static final AdminCall<Positions> CUT_ALL = of("cut-all", ADMIN, Positions.class);
-/** As {@link #EXPORT}, but fails if the server has no cut of this name. */
+    static final AdminCall<Positions> PAUSE = of("pause", ADMIN, Positions.class);
+    /** Takes {@link Request#ofGroups}. */
+    static final AdminCall<Done> END_PAUSE = of("end-pause", ADMIN, Done.class);
+    /** Takes {@link Request#ofGroups}. Answers the term and the applied index of each replica after its cut. */
+    static final AdminCall<Positions> CUT_ALL = of("cut-all", ADMIN, Positions.class);
+    /** As {@link #EXPORT}, but fails if the server has no cut of this name. */
     static final AdminCall<Export> EXPORT_CUT = of("export-cut", ADMIN, Export.class);
     /** Keeps the cuts whose names start with {@code text}, or ends them if {@code force} is set. */
     static final AdminCall<Done> KEEP_CUTS = of("keep-cuts", ADMIN, Done.class);
@@ -138,11 +138,12 @@ static final AdminCall<Positions> CUT_ALL = of("cut-all", ADMIN, Positions.class
         }
 
         /** @param prefix begins the name of each cut, and the group id ends it */
-static Request ofGroups(String prefix, List<Long> groups) {
-return new Request("", 1, 0, 0, prefix, groups.stream().map(String::valueOf).toList(), false);
-}
+        static Request ofGroups(String prefix, List<Long> groups) {
+            return new Request(
+                    "", 1, 0, 0, prefix, groups.stream().map(String::valueOf).toList(), false);
+        }
 
-static Request ofExport(String name, long groupId) {
+        static Request ofExport(String name, long groupId) {
             return of(groupId, name);
         }
 
@@ -160,11 +161,11 @@ static Request ofExport(String name, long groupId) {
         }
 
         /** Of {@link #ofGroups}. */
-List<Long> groupIds() {
-return texts.stream().map(Long::valueOf).toList();
-}
+        List<Long> groupIds() {
+            return texts.stream().map(Long::valueOf).toList();
+        }
 
-/** Of {@link #ofVersion}. */
+        /** Of {@link #ofVersion}. */
         long version() {
             return number;
         }
@@ -200,9 +201,9 @@ return texts.stream().map(Long::valueOf).toList();
 
     record Position(long term, long index) {}
 
-record Positions(SortedMap<Long, Position> byGroup) {}
+    record Positions(SortedMap<Long, Position> byGroup) {}
 
-record Holds(List<BackupHold> byExtension) {}
+    record Holds(List<BackupHold> byExtension) {}
 
     /** @param ask the initial member that creates the cluster's id, if the caller must ask that one; otherwise empty */
     record Init(boolean created, String ask) {}

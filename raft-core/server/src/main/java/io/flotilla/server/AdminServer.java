@@ -128,10 +128,11 @@ final class AdminServer {
         });
         serve(AdminCall.END_HOLD, request -> server.extensions().endHold(request.texts(), request.timeout()));
         PausedLeaders leaders = new PausedLeaders(host);
-serveAsync(AdminCall.PAUSE, request -> leaders.pause(request.groupIds()));
-serveAsync(AdminCall.END_PAUSE, request -> CompletableFuture.completedFuture(leaders.resume(request.groupIds())));
-serveAsync(AdminCall.CUT_ALL, request -> exports.cutAll(request.text(), request.groupIds()));
-serveAsync(AdminCall.CUT, request -> exports.cut(request.text(), request.groupId(), request.timeout()));
+        serveAsync(AdminCall.PAUSE, request -> leaders.pause(request.groupIds()));
+        serveAsync(
+                AdminCall.END_PAUSE, request -> CompletableFuture.completedFuture(leaders.resume(request.groupIds())));
+        serveAsync(AdminCall.CUT_ALL, request -> exports.cutAll(request.text(), request.groupIds()));
+        serveAsync(AdminCall.CUT, request -> exports.cut(request.text(), request.groupId(), request.timeout()));
         serveAsync(
                 AdminCall.EXPORT_CUT,
                 request -> exports.exportCut(request.text(), request.groupId(), request.timeout()));

@@ -352,19 +352,20 @@ public final class ClusterAdmin {
      * @throws FlotillaException.BadDirectory if it has other files, or cannot be written
      * @throws FlotillaException.SnapshotFailed if an export hangs, once its server reports the replica as stuck. Also
      *     after the backup is written, if its shards are not one point in time
-*/
-public Backup backup(Path directory, Duration timeout, Consumer<String> progress) {
-return backup(directory, timeout, false, progress);
-}
+     */
+    public Backup backup(Path directory, Duration timeout, Consumer<String> progress) {
+        return backup(directory, timeout, false, progress);
+    }
 
-/**
-* As {@link #backup(Path, Duration, Consumer)}.
-*
-* @param allowsPerGroup whether to return a backup whose shards are not {@linkplain Backup#pointInTime one point in time}
-*/
-public Backup backup(Path directory, Duration timeout, boolean allowsPerGroup, Consumer<String> progress) {
+    /**
+     * As {@link #backup(Path, Duration, Consumer)}.
+     *
+     * @param allowsPerGroup whether to return a backup whose shards are not {@linkplain Backup#pointInTime one point in time}
+     */
+    public Backup backup(Path directory, Duration timeout, boolean allowsPerGroup, Consumer<String> progress) {
         return new BackupWriter(
-                        caller, directory, Deadline.after(timeout), progress, () -> groups(Duration.ofMinutes(1))).run(allowsPerGroup);
+                        caller, directory, Deadline.after(timeout), progress, () -> groups(Duration.ofMinutes(1)))
+                .run(allowsPerGroup);
     }
 
     private List<GroupStatus> page(long firstId, int limit, Deadline deadline) {

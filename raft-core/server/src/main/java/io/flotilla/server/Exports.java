@@ -1,12 +1,7 @@
 package io.flotilla.server;
 
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.Executor;
-import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.SortedMap;
-import io.flotilla.GroupInfo;
 import io.flotilla.FlotillaException;
+import io.flotilla.GroupInfo;
 import io.flotilla.OpenSnapshot;
 import io.flotilla.Outcome;
 import io.flotilla.SnapshotCut;
@@ -19,8 +14,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -40,8 +40,8 @@ final class Exports {
     /** Bounds the cuts that wait for their download. Enough for a few backups of the largest sharded service. */
     private static final int MAX_CUTS = 4_096;
     /** A cut mostly waits for its leader, and all cuts must fit into one {@link CommandPause}. */
-private static final int CUTS_AT_ONCE = 64;
-/** The verification of a checkpoint opens its files. */
+    private static final int CUTS_AT_ONCE = 64;
+    /** The verification of a checkpoint opens its files. */
     private static final int DESCRIPTORS = 256;
 
     private static final long IDLE_NS = TimeUnit.SECONDS.toNanos(30);
@@ -69,9 +69,9 @@ private static final int CUTS_AT_ONCE = 64;
 
     private final ServerParts server;
     /** Two threads for each export, and one that ends the idle ones. */
-private final ScheduledThreadPoolExecutor threads;
+    private final ScheduledThreadPoolExecutor threads;
 
-private final ThreadPoolExecutor cutters;
+    private final ThreadPoolExecutor cutters;
 
     /** Guarded by itself. */
     private final Map<String, Export> exports = new HashMap<>();
@@ -81,8 +81,14 @@ private final ThreadPoolExecutor cutters;
         this.threads = new ScheduledThreadPoolExecutor(2 * MAX_EXPORTS + 1, task -> server.newThread("export", task));
         threads.setKeepAliveTime(10, TimeUnit.SECONDS);
         threads.allowCoreThreadTimeOut(true);
-this.cutters = new ThreadPoolExecutor(CUTS_AT_ONCE, CUTS_AT_ONCE, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> server.newThread("cut", task));
-cutters.allowCoreThreadTimeOut(true);
+        this.cutters = new ThreadPoolExecutor(
+                CUTS_AT_ONCE,
+                CUTS_AT_ONCE,
+                10,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(),
+                task -> server.newThread("cut", task));
+        cutters.allowCoreThreadTimeOut(true);
     }
 
     /** Starts an export unless it exists, and answers when it is done, or after half of the timeout. */
@@ -101,36 +107,41 @@ cutters.allowCoreThreadTimeOut(true);
     /** Starts a cut unless it exists, and answers as {@link #export} does. */
     CompletableFuture<AdminCall.Export> cut(String name, long groupId, Duration timeout) {
         Export export = beginCut(name, groupId, this::requireResources);
-return answer(export, groupId, export.resource.thenApply(cut -> new AdminCall.Export(true, 0, 0, "")), timeout);
+        return answer(export, groupId, export.resource.thenApply(cut -> new AdminCall.Export(true, 0, 0, "")), timeout);
     }
 
     /** Cuts these groups concurrently, and answers the term and the applied index of each replica after its cut. */
-CompletableFuture<AdminCall.Positions> cutAll(String prefix, List<Long> groups) {
-CompletableFuture<?> checked = CompletableFuture.runAsync(this::requireResources, threads);
-SortedMap<Long, AdminCall.Position> positions = new ConcurrentSkipListMap<>();
-return CompletableFuture.allOf(groups.stream()
-.map(group -> beginCut(prefix + group, group, () -> Await.get(checked)).resource.thenRun(() -> {
-GroupInfo info = server.host().info(group);
-positions.put(group, new AdminCall.Position(info.leader().term(), info.appliedIndex()));
-}))
-.toArray(CompletableFuture<?>[]::new))
-.thenApply(done -> new AdminCall.Positions(positions));
-}
+    CompletableFuture<AdminCall.Positions> cutAll(String prefix, List<Long> groups) {
+        CompletableFuture<?> checked = CompletableFuture.runAsync(this::requireResources, threads);
+        SortedMap<Long, AdminCall.Position> positions = new ConcurrentSkipListMap<>();
+        return CompletableFuture.allOf(groups.stream()
+                        .map(group -> beginCut(prefix + group, group, () -> Await.get(checked))
+                                .resource
+                                .thenRun(() -> {
+                                    GroupInfo info = server.host().info(group);
+                                    positions.put(
+                                            group,
+                                            new AdminCall.Position(info.leader().term(), info.appliedIndex()));
+                                }))
+                        .toArray(CompletableFuture<?>[]::new))
+                .thenApply(done -> new AdminCall.Positions(positions));
+    }
 
-private Export beginCut(String name, long groupId, Runnable check) {
-synchronized (exports) {
-Export export = exports.get(name);
-if (export != null) {
-return export;
-} else if (exports.size() >= MAX_CUTS) {
-throw new FlotillaException.Busy("server " + server.id() + " already keeps " + MAX_CUTS + " cuts");
-}
-CompletableFuture<SnapshotCut> cut = start(name, check, () -> server.host().groups().cutSnapshot(groupId), cutters);
-return add(name, new Export(cut, cut));
-}
-}
+    private Export beginCut(String name, long groupId, Runnable check) {
+        synchronized (exports) {
+            Export export = exports.get(name);
+            if (export != null) {
+                return export;
+            } else if (exports.size() >= MAX_CUTS) {
+                throw new FlotillaException.Busy("server " + server.id() + " already keeps " + MAX_CUTS + " cuts");
+            }
+            CompletableFuture<SnapshotCut> cut =
+                    start(name, check, () -> server.host().groups().cutSnapshot(groupId), cutters);
+            return add(name, new Export(cut, cut));
+        }
+    }
 
-/** As {@link #export}, for an export or a cut that exists. */
+    /** As {@link #export}, for an export or a cut that exists. */
     CompletableFuture<AdminCall.Export> exportCut(String name, long groupId, Duration timeout) {
         Export export;
         CompletableFuture<OpenSnapshot> opened;
@@ -196,7 +207,7 @@ return add(name, new Export(cut, cut));
 
     void close() {
         threads.shutdownNow();
-cutters.shutdownNow();
+        cutters.shutdownNow();
         keepCuts("", false);
     }
 
@@ -240,10 +251,10 @@ cutters.shutdownNow();
     }
 
     private <T> CompletableFuture<T> start(String name, Supplier<T> work) {
-return start(name, this::requireResources, work, threads);
-}
+        return start(name, this::requireResources, work, threads);
+    }
 
-private <T> CompletableFuture<T> start(String name, Runnable check, Supplier<T> work, Executor on) {
+    private <T> CompletableFuture<T> start(String name, Runnable check, Supplier<T> work, Executor on) {
         if (!name.matches("[a-z0-9-]{1,64}")) {
             throw new FlotillaException.InvalidRequest("malformed name of an export");
         }
@@ -251,25 +262,25 @@ private <T> CompletableFuture<T> start(String name, Runnable check, Supplier<T> 
                 () -> {
                     try {
                         check.run();
-return work.get();
-} catch (RuntimeException e) {
+                        return work.get();
+                    } catch (RuntimeException e) {
                         throw new FlotillaException.Unavailable(
                                 Outcome.NOT_APPLIED,
                                 "server " + server.id() + " cannot export it: " + e.getMessage(),
                                 e);
-}
-},
-on);
-}
+                    }
+                },
+                on);
+    }
 
-private void requireResources() {
-OpenFiles files = OpenFiles.measure();
-for (String shortage : List.of(spaceShortage(), files.shortage(Math.min(DESCRIPTORS, files.limit() / 8)))) {
-if (!shortage.isEmpty()) {
-throw new FlotillaException.Busy(shortage);
-}
-}
-}
+    private void requireResources() {
+        OpenFiles files = OpenFiles.measure();
+        for (String shortage : List.of(spaceShortage(), files.shortage(Math.min(DESCRIPTORS, files.limit() / 8)))) {
+            if (!shortage.isEmpty()) {
+                throw new FlotillaException.Busy(shortage);
+            }
+        }
+    }
 
     private void endWhenIdle(String name, Export export) {
         synchronized (exports) {

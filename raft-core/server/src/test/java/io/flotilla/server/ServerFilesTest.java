@@ -61,7 +61,8 @@ class ServerFilesTest {
     @Test
     void damagedManifestNeverVerifiesAMissingFile() throws IOException {
         List<Backup.Group> groups = List.of(new Backup.Group(1, 9, Backup.fileOf(1), 100, "ab"));
-        String text = new String(Json.encode(new Backup(1, "b", "d", "now", 3, 2, groups, List.of(7L), null, null)), UTF_8);
+        String text =
+                new String(Json.encode(new Backup(1, "b", "d", "now", 3, 2, groups, List.of(7L), null, null)), UTF_8);
         for (int i = 0; i < 500; i++) {
             assertThat(ServerFiles.manifest(damaged(text))).isEmpty();
         }

@@ -144,7 +144,8 @@ class ServerFormatsTest {
     @Test
     void backupManifest() {
         var group = new Backup.Group(1, 9, Backup.fileOf(1), 100, "ab");
-        assertPinned(new Backup(1, "b1", "d", "2026-01-01T00:00:00Z", 3, 2, List.of(group), List.of(7L), null, null), """
+        assertPinned(
+                new Backup(1, "b1", "d", "2026-01-01T00:00:00Z", 3, 2, List.of(group), List.of(7L), null, null), """
                 {"format":1,"id":"b1","deployment":"d","startedAt":"2026-01-01T00:00:00Z","replicas":3,\
                 "requiredVersion":2,"groups":[{"id":1,"index":9,"file":"group-1.snapshot","bytes":100,"sha256":"ab"}],\
                 "destroyedGroups":[7]}""");

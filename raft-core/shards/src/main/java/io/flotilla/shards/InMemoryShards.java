@@ -1,11 +1,11 @@
 package io.flotilla.shards;
 
-import io.flotilla.shards.format.EachEvent;
 import io.flotilla.FlotillaException;
 import io.flotilla.shards.client.Sender;
 import io.flotilla.shards.client.ShardCalls;
 import io.flotilla.shards.events.HandlerSink;
 import io.flotilla.shards.format.Delivery;
+import io.flotilla.shards.format.EachEvent;
 import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.Failures;
 import io.flotilla.shards.format.Opcode;
@@ -306,15 +306,18 @@ public final class InMemoryShards {
             return;
         }
         for (EventTable.Page page = nextEvents(); !page.events().isEmpty(); page = nextEvents()) {
-if (sink instanceof EachEvent each && each.isForEntities() && application instanceof LeaderMachine entities) {
-for (Event event : page.events()) {
-String obstacle = entities.obstacleOf(event, names -> false);
-if (!obstacle.isEmpty()) {
-throw new CompletionException(new FlotillaException.Unsupported(obstacle));
-}
-}
-}
-try { sink.deliver(new EventBatch(page.events(), Optional.empty(), shards))
+            if (sink instanceof EachEvent each
+                    && each.isForEntities()
+                    && application instanceof LeaderMachine entities) {
+                for (Event event : page.events()) {
+                    String obstacle = entities.obstacleOf(event, names -> false);
+                    if (!obstacle.isEmpty()) {
+                        throw new CompletionException(new FlotillaException.Unsupported(obstacle));
+                    }
+                }
+            }
+            try {
+                sink.deliver(new EventBatch(page.events(), Optional.empty(), shards))
                         .toCompletableFuture()
                         .join();
             } catch (Exception e) {

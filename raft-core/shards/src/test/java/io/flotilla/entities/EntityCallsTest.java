@@ -4,15 +4,15 @@ import static io.flotilla.entities.Builds.assertFails;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import io.flotilla.shards.LoadFailedException;
+
 import io.flotilla.FlotillaException;
 import io.flotilla.FlotillaException.CallFailed;
 import io.flotilla.FlotillaException.InvalidRequest;
 import io.flotilla.FlotillaException.Rejected;
 import io.flotilla.FlotillaException.Unsupported;
 import io.flotilla.shards.KeyedCommand;
+import io.flotilla.shards.LoadFailedException;
 import io.flotilla.shards.LoadReport;
 import io.flotilla.shards.MatchPage;
 import io.flotilla.shards.SortKey;
@@ -339,10 +339,13 @@ class EntityCallsTest {
         };
         List<String> rejected = new ArrayList<>();
 
-        LoadReport<?> report = assertThrows(LoadFailedException.class, () -> boxes.load(
-                Stream.of("b", "a", "a", "", "c").map(id -> new KeyedCommand<>(id, new Box.Run(1))),
-                4,
-                (command, rejection) -> rejected.add(command.key() + " " + rejection.code()))).report();
+        LoadReport<?> report = assertThrows(
+                        LoadFailedException.class,
+                        () -> boxes.load(
+                                Stream.of("b", "a", "a", "", "c").map(id -> new KeyedCommand<>(id, new Box.Run(1))),
+                                4,
+                                (command, rejection) -> rejected.add(command.key() + " " + rejection.code())))
+                .report();
 
         assertThat(report.applied()).isEqualTo(4);
         assertThat(report.failures())

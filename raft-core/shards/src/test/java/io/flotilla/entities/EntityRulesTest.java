@@ -49,7 +49,7 @@ class EntityRulesTest {
     }
 
     @Kind("agency")
-@Emits(Ticket.Refund.class)
+    @Emits(Ticket.Refund.class)
     static final class Agency extends Entity<Count> {
         void on(Go go, Context<Count> agency) {
             agency.emit(new Ticket.Refund(go.number));

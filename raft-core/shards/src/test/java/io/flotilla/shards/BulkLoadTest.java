@@ -3,9 +3,8 @@ package io.flotilla.shards;
 import static io.flotilla.shards.ShardStage.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import org.junit.jupiter.api.function.Executable;
+
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.config.Limits;
@@ -22,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -50,11 +50,11 @@ class BulkLoadTest {
     };
 
     private static LoadReport<?> reportOfFailed(Executable load) {
-return assertThrows(LoadFailedException.class, load).report();
-}
+        return assertThrows(LoadFailedException.class, load).report();
+    }
 
-@Test
-void loadReportsEachResultAndFailure() {
+    @Test
+    void loadReportsEachResultAndFailure() {
         List<String> results = new ArrayList<>();
         List<KeyedCommand<Script>> commands = List.of(
                 new KeyedCommand<>("k", "id", new Script("put a")),
@@ -63,7 +63,8 @@ void loadReportsEachResultAndFailure() {
                 new KeyedCommand<>("k", new Script("timer t -1")),
                 new KeyedCommand<>("k", new Script("put c")));
 
-        LoadReport<?> report = reportOfFailed(() -> shards.proposeAll(commands, 3, TIMEOUT, (command, result) -> results.add(result)));
+        LoadReport<?> report =
+                reportOfFailed(() -> shards.proposeAll(commands, 3, TIMEOUT, (command, result) -> results.add(result)));
 
         assertThat(results).containsExactly("a", "a", "ac");
         assertThat(report.applied()).isEqualTo(3);
@@ -76,7 +77,8 @@ void loadReportsEachResultAndFailure() {
 
     @Test
     void endlessFailuresStopTheLoad() {
-        LoadReport<?> report = reportOfFailed(() -> shards.proposeAll(Stream.generate(() -> new KeyedCommand<>("", new Script(""))), 10));
+        LoadReport<?> report = reportOfFailed(() ->
+                shards.proposeAll(Stream.generate(() -> new KeyedCommand<>("", new Script(""))), 10));
 
         assertThat(report.complete()).isFalse();
         assertThat(report.failures()).hasSize(LoadReport.MAX_FAILURES + 9);

@@ -46,16 +46,22 @@ class EntityCampaignTest {
     }
 
     @Test
-void seedsWithTwoBuildsKeepTheInvariants() {
-Map<String, Integer> reached = reach(FIRST, Math.max(1, SEEDS / 4), seed -> new TwoBuildsRun(seed).run().reached);
-if (SEEDS >= 20) {
-assertThat(reached).containsKeys("newer answer beside an older build", "older answer without a newer voter")
-.containsKeys("settled with 1 newer", "settled with 2 newer", "backup at one point in time", "refused hole");
-}
-}
+    void seedsWithTwoBuildsKeepTheInvariants() {
+        Map<String, Integer> reached =
+                reach(FIRST, Math.max(1, SEEDS / 4), seed -> new TwoBuildsRun(seed).run().reached);
+        if (SEEDS >= 20) {
+            assertThat(reached)
+                    .containsKeys("newer answer beside an older build", "older answer without a newer voter")
+                    .containsKeys(
+                            "settled with 1 newer",
+                            "settled with 2 newer",
+                            "backup at one point in time",
+                            "refused hole");
+        }
+    }
 
-@Test
-void seedsOnRocksDbKeepTheInvariants(@TempDir Path directory) {
+    @Test
+    void seedsOnRocksDbKeepTheInvariants(@TempDir Path directory) {
         run(
                 FIRST,
                 ROCKSDB_SEEDS,
@@ -95,11 +101,11 @@ void seedsOnRocksDbKeepTheInvariants(@TempDir Path directory) {
     }
 
     private static Map<String, Integer> run(long first, int seeds, LongFunction<EntityRun> runs) {
-return reach(first, seeds, seed -> runs.apply(seed).run().reached);
-}
+        return reach(first, seeds, seed -> runs.apply(seed).run().reached);
+    }
 
-private static Map<String, Integer> reach(long first, int seeds, LongFunction<Map<String, Integer>> run) {
-Map<String, Integer> reached = new TreeMap<>();
+    private static Map<String, Integer> reach(long first, int seeds, LongFunction<Map<String, Integer>> run) {
+        Map<String, Integer> reached = new TreeMap<>();
         for (long seed = first; seed < first + seeds; seed++) {
             try {
                 run.apply(seed).forEach((what, count) -> reached.merge(what, count, Integer::sum));

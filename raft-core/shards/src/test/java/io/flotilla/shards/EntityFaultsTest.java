@@ -6,7 +6,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.flotilla.entities.Rows;
 import io.flotilla.FlotillaException;
 import io.flotilla.entities.Command;
 import io.flotilla.entities.Context;
@@ -15,6 +14,7 @@ import io.flotilla.entities.Entity;
 import io.flotilla.entities.EntityClient;
 import io.flotilla.entities.Kind;
 import io.flotilla.entities.Message;
+import io.flotilla.entities.Rows;
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.Opcode;
@@ -53,20 +53,20 @@ class EntityFaultsTest extends ShardFaults {
 
         record Note(String text) implements Message {}
 
-record CountNotes() implements Command<Integer> {}
+        record CountNotes() implements Command<Integer> {}
 
-static final Rows<Note> NOTES = Rows.of("notes", Note.class);
+        static final Rows<Note> NOTES = Rows.of("notes", Note.class);
 
-int on(CountNotes count, Context<State> job) {
-runs++;
-inHandler.run();
-try {
-job.put(NOTES, "only", new Note(""));
-return 1;
-} catch (RuntimeException e) {
-return -1;
-}
-}
+        int on(CountNotes count, Context<State> job) {
+            runs++;
+            inHandler.run();
+            try {
+                job.put(NOTES, "only", new Note(""));
+                return 1;
+            } catch (RuntimeException e) {
+                return -1;
+            }
+        }
 
         int on(Count count, Context<State> job) {
             runs++;
@@ -160,7 +160,7 @@ return -1;
     void storageFailureIsNoResultEvenIfItIsCaught() {
         EntityClient<Job> jobs = start(false);
         int[] failures = {0};
-inHandler = () -> failures[0] = runs <= 2 ? 1 : 0;
+        inHandler = () -> failures[0] = runs <= 2 ? 1 : 0;
         cluster.aroundPreparing = (group, batch, store, prepare) -> prepare.run(batch, new ReadView() {
             @Override
             public byte @Nullable [] get(byte[] key) {
@@ -176,8 +176,9 @@ inHandler = () -> failures[0] = runs <= 2 ? 1 : 0;
             }
         });
 
-        assertThat(cluster.await(jobs.call("a", "request", new Job.CountNotes()))).isOne();
-assertThat(runs).isEqualTo(3);
+        assertThat(cluster.await(jobs.call("a", "request", new Job.CountNotes())))
+                .isOne();
+        assertThat(runs).isEqualTo(3);
     }
 
     /** The sessions repeat the calls whose answers are lost with the old leader. */

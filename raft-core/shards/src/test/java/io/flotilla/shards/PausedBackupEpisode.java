@@ -46,9 +46,13 @@ record PausedBackupEpisode(ShardStage cluster, List<String> voters, SplittableRa
             export(cutter, Shards.MAP_GROUP, directory, exports);
             List<Long> writes = restore(exports);
             if (passes) {
-                assertThat(WriteChain.hasHole(writes)).as("a hole in the backup: %s", writes).isFalse();
+                assertThat(WriteChain.hasHole(writes))
+                        .as("a hole in the backup: %s", writes)
+                        .isFalse();
             }
-            return passes ? "backup at one point in time" : WriteChain.hasHole(writes) ? "refused hole" : "refused backup";
+            return passes
+                    ? "backup at one point in time"
+                    : WriteChain.hasHole(writes) ? "refused hole" : "refused backup";
         } finally {
             IoUtil.delete(directory.toFile(), false);
         }
@@ -82,7 +86,8 @@ record PausedBackupEpisode(ShardStage cluster, List<String> voters, SplittableRa
             RestoreEpisode.importInto(restored, exports);
             EntityClient<Newer> cards = EntityClient.of(restored.bootstrap().on("h1"), Newer.class);
             return WriteChain.KEYS.stream()
-                    .map(key -> restored.await(cards.query(key, new TwoBuilds.Get())).uses())
+                    .map(key -> restored.await(cards.query(key, new TwoBuilds.Get()))
+                            .uses())
                     .toList();
         } finally {
             restored.close();

@@ -5,33 +5,27 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
-import io.flotilla.request.LeaderCalls;
-import io.flotilla.NodeHost;
 import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
-import io.flotilla.rocksdb.ReadView;
+import io.flotilla.NodeHost;
+import io.flotilla.request.LeaderCalls;
 import io.flotilla.rocksdb.RocksDbStores;
-import io.flotilla.rocksdb.WriteView;
 import io.flotilla.server.Backup;
 import io.flotilla.server.ClusterAdmin;
 import io.flotilla.server.ServerSettings;
 import io.flotilla.server.StoppedServer;
-import io.flotilla.statemachine.Result;
 import io.flotilla.transport.NettyTransport;
 import io.flotilla.transport.NettyTransportConfig;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,7 +38,7 @@ class PointInTimeBackupTest {
     private final Path root;
     private Consumer<NodeHost> beforeCuts = host -> {};
 
-PointInTimeBackupTest(@TempDir Path root) {
+    PointInTimeBackupTest(@TempDir Path root) {
         this.root = root;
     }
 
@@ -56,7 +50,8 @@ PointInTimeBackupTest(@TempDir Path root) {
             for (Path backup : backups) {
                 int before = chain.acknowledged();
                 await().atMost(TIMEOUT).until(() -> chain.acknowledged() > before + 50);
-                assertThat(admin.backup(backup, TIMEOUT, line -> {}).pointInTime()).isTrue();
+                assertThat(admin.backup(backup, TIMEOUT, line -> {}).pointInTime())
+                        .isTrue();
             }
             assertThat(chain.failures()).isZero();
             chain.stop();
@@ -70,7 +65,9 @@ PointInTimeBackupTest(@TempDir Path root) {
                         .map(all -> (long) Objects.requireNonNull(all).length)
                         .toList();
                 assertThat(writes).allMatch(count -> count >= 3);
-                assertThat(WriteChain.hasHole(writes)).as("a hole in %s", writes).isFalse();
+                assertThat(WriteChain.hasHole(writes))
+                        .as("a hole in %s", writes)
+                        .isFalse();
             });
         }
     }
@@ -79,18 +76,25 @@ PointInTimeBackupTest(@TempDir Path root) {
     void commandsBeforeEachCutGiveACompleteBackupAndAnError() throws IOException {
         Path backup = root.resolve("backup");
         beforeCuts = host -> {
-host.info().groups().forEach(group -> ((LeaderCalls.Host) host.groups()).leadership().resumeCommands(group.groupId()));
-Shards.of(host).propose(ONE, ONE, TIMEOUT).join();
-};
-run(settings("live"), (shards, admin) -> {
-List<String> lines = new ArrayList<>();
-assertThatThrownBy(() -> admin.backup(backup, TIMEOUT, lines::add))
-.isInstanceOf(FlotillaException.SnapshotFailed.class)
-.hasMessageContainingAll("not one point in time", "2 s", "--allow-per-group");
-assertThat(lines).filteredOn(line -> line.startsWith("cutting all groups again")).hasSize(2);
-assertThat(admin.backup(root.resolve("allowed"), TIMEOUT, true, line -> {}).pointInTime()).isFalse();
-});
-Backup written = Backup.verify(backup, line -> {});
+            host.info()
+                    .groups()
+                    .forEach(group ->
+                            ((LeaderCalls.Host) host.groups()).leadership().resumeCommands(group.groupId()));
+            Shards.of(host).propose(ONE, ONE, TIMEOUT).join();
+        };
+        run(settings("live"), (shards, admin) -> {
+            List<String> lines = new ArrayList<>();
+            assertThatThrownBy(() -> admin.backup(backup, TIMEOUT, lines::add))
+                    .isInstanceOf(FlotillaException.SnapshotFailed.class)
+                    .hasMessageContainingAll("not one point in time", "2 s", "--allow-per-group");
+            assertThat(lines)
+                    .filteredOn(line -> line.startsWith("cutting all groups again"))
+                    .hasSize(2);
+            assertThat(admin.backup(root.resolve("allowed"), TIMEOUT, true, line -> {})
+                            .pointInTime())
+                    .isFalse();
+        });
+        Backup written = Backup.verify(backup, line -> {});
         assertThat(written.pointInTime()).isFalse();
         assertThat(written.isConsistentCut()).isTrue();
     }
@@ -107,21 +111,24 @@ Backup written = Backup.verify(backup, line -> {});
 
     private void run(ServerSettings settings, BiConsumer<Shards, ClusterAdmin> test) {
         CompletableFuture<NodeHost> host = new CompletableFuture<>();
-try (var stores = new RocksDbStores(settings.stateDirectory(), 16 << 20);
+        try (var stores = new RocksDbStores(settings.stateDirectory(), 16 << 20);
                 var server = ShardServer.builder(
                                 settings,
-                                ShardService.builder(stores, Lists::new).groups(8).build())
+                                ShardService.builder(stores, Lists::new)
+                                        .groups(8)
+                                        .build())
                         .access(request -> {
-if (request.service().endsWith("cut-all")) {
-beforeCuts.accept(host.join());
-}
-}).start();
+                            if (request.service().endsWith("cut-all")) {
+                                beforeCuts.accept(host.join());
+                            }
+                        })
+                        .start();
                 var client = ClusterClient.connect(
                         settings.deployment(),
                         List.of(settings.listenAddress()),
                         NettyTransport.factory(NettyTransportConfig.loopback()))) {
             server.ready(TIMEOUT).join();
-host.complete(server.host());
+            host.complete(server.host());
             test.accept(Shards.of(client), ClusterAdmin.of(client));
         }
     }

@@ -1,6 +1,5 @@
 package io.flotilla.shards;
 
-import static io.flotilla.shards.ShardStage.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.GroupInfo;
@@ -66,18 +65,19 @@ final class TwoBuildsRun extends ShardFaults {
             setH4(true);
             cluster.stage.setDelays(List.of(0L, 2L, 40L).get(random.nextInt(3)));
             Shards client = Shards.of(cluster.client("web"), cluster.scheduler);
-operate(client);
-WriteChain chain = new WriteChain((key, id) -> later().thenCompose(due -> EntityClient.of(client, Newer.class).call(key, id, new Use())));
+            operate(client);
+            WriteChain chain = new WriteChain((key, id) -> later().thenCompose(
+                            due -> EntityClient.of(client, Newer.class).call(key, id, new Use())));
             for (int round = 0; round < ROUNDS; round++) {
                 String host = VOTERS.get(random.nextInt(VOTERS.size()));
                 boolean keepsBuild = random.nextInt(4) == 0;
-restart(host, keepsBuild == newerHosts.contains(host));
+                restart(host, keepsBuild == newerHosts.contains(host));
                 cluster.stage.runFor(random.nextInt(12_000));
                 if (round % 4 == 3) {
                     checkSettled();
-count(new PausedBackupEpisode(cluster, VOTERS, random).check());
-}
-}
+                    count(new PausedBackupEpisode(cluster, VOTERS, random).check());
+                }
+            }
             VOTERS.forEach(host -> restart(host, false));
             checkSettled();
             checkSpread();
@@ -85,7 +85,7 @@ count(new PausedBackupEpisode(cluster, VOTERS, random).check());
             checkSettled();
             checkSpread();
             loaded = false;
-chain.stop();
+            chain.stop();
             cluster.stage.runFor(10_000);
             assertThat(violations).isEmpty();
             assertThat(delivered).as("no event is lost").containsAll(frozen);
@@ -110,12 +110,12 @@ chain.stop();
     }
 
     private CompletableFuture<Boolean> later() {
-CompletableFuture<Boolean> due = new CompletableFuture<>();
-cluster.scheduler.schedule(20, () -> due.complete(true));
-return due;
-}
+        CompletableFuture<Boolean> due = new CompletableFuture<>();
+        cluster.scheduler.schedule(20, () -> due.complete(true));
+        return due;
+    }
 
-private void operate(Shards client) {
+    private void operate(Shards client) {
         if (!loaded) {
             return;
         }
@@ -124,7 +124,7 @@ private void operate(Shards client) {
         boolean freezes = choice == 0 && !newerHosts.isEmpty();
         boolean queries = choice > 14;
         // A router on a host reads from that host's own replicas.
-Shards shards = queries && choice > 16 ? cluster.on(cluster.up().get(0)) : client;
+        Shards shards = queries && choice > 16 ? cluster.on(cluster.up().get(0)) : client;
         EntityClient<Newer> cards = EntityClient.of(shards, Newer.class);
         CompletableFuture<Answer> call = queries
                 ? cards.query(card, new Get())
@@ -145,7 +145,8 @@ Shards shards = queries && choice > 16 ? cluster.on(cluster.up().get(0)) : clien
             } else if (hadNewField) {
                 count("older answer without a newer voter");
                 if (newerSinceMs.values().stream().anyMatch(sinceMs -> sinceMs + CATCH_UP_MS < startMs)) {
-                    violations.add("an older build has acted on " + card + " at " + startMs + " beside " + newerSinceMs);
+                    violations.add(
+                            "an older build has acted on " + card + " at " + startMs + " beside " + newerSinceMs);
                 }
             }
         });
@@ -173,7 +174,8 @@ Shards shards = queries && choice > 16 ? cluster.on(cluster.up().get(0)) : clien
 
     private Map<Long, Long> terms() {
         Map<Long, Long> terms = new TreeMap<>();
-        shardsOn("h1").forEach(group -> terms.put(group.groupId(), group.leader().term()));
+        shardsOn("h1")
+                .forEach(group -> terms.put(group.groupId(), group.leader().term()));
         return terms;
     }
 

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 public final class OlderBuild {
     private static final Duration TRANSFER = Duration.ofSeconds(3);
     /** After transfers have failed for this long, their target counts for as long as unable to lead. */
-private static final long UNABLE_MS = 10_000;
+    private static final long UNABLE_MS = 10_000;
 
     private final long group;
     private final PeerBuilds peers;
@@ -37,9 +37,9 @@ private static final long UNABLE_MS = 10_000;
 
     private final Map<String, Long> unableUntilMs = new HashMap<>();
     /** By voter: when the first of its failed transfers in this term has ended. */
-private final Map<String, Long> failingSinceMs = new HashMap<>();
+    private final Map<String, Long> failingSinceMs = new HashMap<>();
 
-private long term = -1;
+    private long term = -1;
     /** An answer from before this term may be from before the start of the server that has written the name. */
     private long termSinceMs;
 
@@ -107,9 +107,12 @@ private long term = -1;
         NodeHost open = host.get();
         GroupInfo info = open == null ? null : infoOf(open);
         long nowMs = scheduler.nowMs();
-if (failed && info != null && info.leader().term() == fromTerm && nowMs - failingSinceMs.computeIfAbsent(voter, first -> nowMs) >= UNABLE_MS) {
-failingSinceMs.remove(voter);
-unableUntilMs.put(voter, nowMs + UNABLE_MS);
+        if (failed
+                && info != null
+                && info.leader().term() == fromTerm
+                && nowMs - failingSinceMs.computeIfAbsent(voter, first -> nowMs) >= UNABLE_MS) {
+            failingSinceMs.remove(voter);
+            unableUntilMs.put(voter, nowMs + UNABLE_MS);
         }
     }
 
@@ -118,7 +121,7 @@ unableUntilMs.put(voter, nowMs + UNABLE_MS);
         if (info.leader().term() != term) {
             term = info.leader().term();
             termSinceMs = nowMs;
-failingSinceMs.clear();
+            failingSinceMs.clear();
         }
         unableUntilMs.values().removeIf(untilMs -> untilMs <= nowMs);
         Successor found = new Successor(null, Set.of(), false);

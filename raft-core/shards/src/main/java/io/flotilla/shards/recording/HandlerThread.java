@@ -1,6 +1,5 @@
 package io.flotilla.shards.recording;
 
-import java.util.function.Predicate;
 import io.flotilla.FlotillaException;
 import io.flotilla.request.EngineThreads;
 import io.flotilla.request.TaskThread;
@@ -8,6 +7,7 @@ import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.partition.MustWait;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.MDC;
 
@@ -17,7 +17,7 @@ public final class HandlerThread {
 
     private final byte[] key;
     private final Predicate<Object> reachesOwnService;
-private final Predicate<Set<String>> isLeftToOthers;
+    private final Predicate<Set<String>> isLeftToOthers;
     private final @Nullable HandlerThread outer = CURRENT.get();
     private final Thread thread = Thread.currentThread();
     private final String name = thread.getName();
@@ -31,7 +31,7 @@ private final Predicate<Set<String>> isLeftToOthers;
     private HandlerThread(byte[] key, Predicate<Object> reachesOwnService, Predicate<Set<String>> isLeftToOthers) {
         this.key = key;
         this.reachesOwnService = reachesOwnService;
-this.isLeftToOthers = isLeftToOthers;
+        this.isLeftToOthers = isLeftToOthers;
     }
 
     /**
