@@ -127,8 +127,8 @@ final class WorkerParts {
                 context.events());
         lifecycle =
                 new Lifecycle(host, timers, groups, starting, writes, services, snapshotScheduler, counters, router);
-        snapshotFetcher = new SnapshotFetcher(
-                context.transfers(), inbox, timers, groups, router, context.links(), lifecycle.installer());
+        snapshotFetcher =
+                new SnapshotFetcher(context.transfers(), inbox, timers, groups, router, lifecycle.installer());
         hibernation = new Hibernation(
                 config,
                 context.limits(),

@@ -153,9 +153,11 @@ class ServerFormatsTest {
 
     @Test
     void calls() {
-        assertPinned(new Hello(true, false, true, "b1", List.of("a"), "z", null), """
+        Hello.Details details = new Hello.Details(null, null, 5, true, false, true, 3, 2, Map.of());
+        assertPinned(new Hello(true, false, true, "b1", List.of("a"), "z", details), """
                 {"configured":true,"standalone":false,"hasGroups":true,"backupId":"b1","initialMembers":["a"],\
-                "zone":"z"}""");
+                "zone":"z","details":{"store":5,"begun":true,"requested":false,"manual":true,"replicas":3,\
+                "applicationVersion":2,"tuning":{}}}""");
         assertPinned(new AdminCall.Request("a", 5, 6, 7, "t", List.of("u"), true), """
                 {"server":"a","timeoutMs":5,"number":6,"limit":7,"text":"t","texts":["u"],"force":true}""");
     }

@@ -41,8 +41,8 @@ class ServerIdentityTest {
         "a, true, a1c, true, true, a, own has data from before the recovery",
         "a1c, true, a, true, true, a1c, peer has data from before the recovery",
         "a1c, false, a, false, true, a1c,",
-        "a, true, 0.7, false, false, a,",
-        "a1c, true, 0.7, false, false, a1c, upgrade it",
+        "a, true, bare, false, false, a,",
+        "a1c, true, bare, false, false, a1c, run it as a ClusterServer",
         "a1c, true, -, false, false, a1c,",
         "a1c, true, a1d, true, true, a1c, different plans"
     })
@@ -65,7 +65,7 @@ class ServerIdentityTest {
                 new ServerIdentity(settings, (before == null ? record : record.withCluster(before)).write(settings));
 
         String answer = identity.admit(
-                new ClusterGuard.Peer("peer", id(peer), peerGroups, known, !peer.equals("0.7"), false, false),
+                new ClusterGuard.Peer("peer", id(peer), peerGroups, known, !peer.equals("bare"), false, false),
                 ownGroups);
 
         assertThat(Objects.requireNonNullElse(answer, "accepted"))
