@@ -11,6 +11,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Cuts groups at one point in time, while their leaders append no commands.
@@ -65,18 +66,21 @@ final class CommandPause {
             Map<Long, Position> paused = ask(caller, leaders, AdminCall.PAUSE, "");
             Map<Long, Position> cut = ask(caller, cutters, AdminCall.CUT_ALL, prefix);
             for (Servers group : groups) {
-                Position before = paused.get(group.groupId);
-                Position after = cut.get(group.groupId);
-                if (before == null || after == null || after.term() > before.term()) {
-                    throw new Missed("the leader of group " + group.groupId + " has changed", true);
-                } else if (after.index() > before.index()) {
-                    throw new Missed("group " + group.groupId + " was not cut within the pause of 2 s", true);
-                }
+                check(group.groupId, paused.get(group.groupId), cut.get(group.groupId));
             }
         } finally {
             leaders.forEach((server, ids) -> {
                 var unused = caller.on(server, AdminCall.END_PAUSE, Request.ofGroups("", ids), LIMIT);
             });
+        }
+    }
+
+    /** A position is null if its server has not reported it. */
+    static void check(long groupId, @Nullable Position paused, @Nullable Position cut) throws Missed {
+        if (paused == null || cut == null || cut.term() > paused.term()) {
+            throw new Missed("the leader of group " + groupId + " has changed", true);
+        } else if (cut.index() > paused.index()) {
+            throw new Missed("group " + groupId + " was not cut within the pause of 2 s", true);
         }
     }
 

@@ -179,7 +179,7 @@ class ServerIdentityTest {
 
     private static @Nullable ClusterId id(String text) {
         String base = text.substring(0, 1).repeat(16);
-        return text.matches("-|0.7")
+        return text.matches("-|bare")
                 ? null
                 : ClusterId.parse(
                         text.length() == 1

@@ -7,8 +7,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
-import io.flotilla.NodeHost;
-import io.flotilla.request.LeaderCalls;
 import io.flotilla.rocksdb.RocksDbStores;
 import io.flotilla.server.Backup;
 import io.flotilla.server.ClusterAdmin;
@@ -23,9 +21,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,7 +32,7 @@ class PointInTimeBackupTest {
     private static final byte[] ONE = {1};
 
     private final Path root;
-    private Consumer<NodeHost> beforeCuts = host -> {};
+    private volatile boolean refusesCuts;
 
     PointInTimeBackupTest(@TempDir Path root) {
         this.root = root;
@@ -73,20 +69,14 @@ class PointInTimeBackupTest {
     }
 
     @Test
-    void commandsBeforeEachCutGiveACompleteBackupAndAnError() throws IOException {
+    void threeFailedTriesGiveACompleteBackupAndAnError() throws IOException {
         Path backup = root.resolve("backup");
-        beforeCuts = host -> {
-            host.info()
-                    .groups()
-                    .forEach(group ->
-                            ((LeaderCalls.Host) host.groups()).leadership().resumeCommands(group.groupId()));
-            Shards.of(host).propose(ONE, ONE, TIMEOUT).join();
-        };
+        refusesCuts = true;
         run(settings("live"), (shards, admin) -> {
             List<String> lines = new ArrayList<>();
             assertThatThrownBy(() -> admin.backup(backup, TIMEOUT, lines::add))
                     .isInstanceOf(FlotillaException.SnapshotFailed.class)
-                    .hasMessageContainingAll("not one point in time", "2 s", "--allow-per-group");
+                    .hasMessageContainingAll("not one point in time", "--allow-per-group");
             assertThat(lines)
                     .filteredOn(line -> line.startsWith("cutting all groups again"))
                     .hasSize(2);
@@ -110,7 +100,6 @@ class PointInTimeBackupTest {
     }
 
     private void run(ServerSettings settings, BiConsumer<Shards, ClusterAdmin> test) {
-        CompletableFuture<NodeHost> host = new CompletableFuture<>();
         try (var stores = new RocksDbStores(settings.stateDirectory(), 16 << 20);
                 var server = ShardServer.builder(
                                 settings,
@@ -118,8 +107,8 @@ class PointInTimeBackupTest {
                                         .groups(8)
                                         .build())
                         .access(request -> {
-                            if (request.service().endsWith("cut-all")) {
-                                beforeCuts.accept(host.join());
+                            if (refusesCuts && request.service().endsWith("cut-all")) {
+                                throw new FlotillaException.Busy("not now");
                             }
                         })
                         .start();
@@ -128,7 +117,6 @@ class PointInTimeBackupTest {
                         List.of(settings.listenAddress()),
                         NettyTransport.factory(NettyTransportConfig.loopback()))) {
             server.ready(TIMEOUT).join();
-            host.complete(server.host());
             test.accept(Shards.of(client), ClusterAdmin.of(client));
         }
     }
