@@ -132,10 +132,12 @@ public final class OlderBuild {
             if (voter.getKey() == info.replicaId() || unableUntilMs.containsKey(voter.getValue())) {
                 continue;
             }
+            // All voters are asked, in case the first one stops.
             PeerBuilds.Answer answer = peers.answerOf(voter.getValue(), termSinceMs);
             if (found.voter != null) {
-                continue; // the others are still asked, in case this one stops
-            } else if (answer == null) {
+                continue;
+            }
+            if (answer == null) {
                 found = new Successor(null, Set.of(), true);
             } else if (answer.groups().contains(group) && !Collections.disjoint(answer.names(), names)) {
                 found = new Successor(voter.getValue(), answer.names(), false);
