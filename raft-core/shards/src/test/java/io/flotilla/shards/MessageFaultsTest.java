@@ -357,9 +357,4 @@ class MessageFaultsTest extends ScriptedCluster {
                 .sorted(Comparator.comparingLong(key -> RowKeys.hash(bytes(key))))
                 .toList();
     }
-
-    private void restart(String id) {
-        cluster.crash(id);
-        cluster.start(id);
-    }
 }
