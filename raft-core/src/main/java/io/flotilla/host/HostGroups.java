@@ -498,11 +498,6 @@ public final class HostGroups implements Groups, LeaderCalls.Host {
     }
 
     @Override
-    public void setLeaderCalls(LeaderCalls leaderCalls) {
-        engine.setLeaderCalls(leaderCalls);
-    }
-
-    @Override
     public Leadership leadership() {
         return new HostLeadership(engine, replicas);
     }

@@ -5,12 +5,18 @@ import io.flotilla.engine.worker.Control;
 import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ServingState;
+import io.flotilla.request.LeaderCalls;
 import io.flotilla.request.Leadership;
 import java.time.Duration;
 import java.util.List;
 
 /** The {@link Leadership} of a host. */
 record HostLeadership(Engine engine, LocalReplicas replicas) implements Leadership {
+    @Override
+    public void setCalls(LeaderCalls calls) {
+        engine.setLeaderCalls(calls);
+    }
+
     @Override
     public List<Long> groupsThatItCanLead() {
         return !engine.health().acceptsLeaders()

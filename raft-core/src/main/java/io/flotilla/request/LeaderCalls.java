@@ -24,7 +24,6 @@ public interface LeaderCalls {
 
     /** Implemented by a host's {@link io.flotilla.Groups}. */
     interface Host {
-        void setLeaderCalls(LeaderCalls calls);
 
         Leadership leadership();
     }

@@ -5,6 +5,8 @@ import java.util.List;
 
 /** An internal hook by which a service steers the leaders of its groups. Thread safe, and no method blocks. */
 public interface Leadership {
+    void setCalls(LeaderCalls calls);
+
     /** The groups whose local replica runs and keeps up. Empty while the host drains, or its log store is blocked. */
     List<Long> groupsThatItCanLead();
 

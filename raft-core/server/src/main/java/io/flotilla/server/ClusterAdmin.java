@@ -360,7 +360,7 @@ public final class ClusterAdmin {
     /**
      * As {@link #backup(Path, Duration, Consumer)}.
      *
-     * @param allowsPerGroup whether to return a backup whose shards are not {@linkplain Backup#pointInTime one point in time}
+     * @param allowsPerGroup whether to return a backup whose shards are not one point in time
      */
     public Backup backup(Path directory, Duration timeout, boolean allowsPerGroup, Consumer<String> progress) {
         return new BackupWriter(
