@@ -20,6 +20,7 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The calls of {@link ClusterAdmin}. Each is a host call whose request is a {@link Request} in JSON, and whose answer
@@ -201,7 +202,8 @@ record AdminCall<R>(String name, ClientAccess.Role role, Class<R> answer) {
 
     record Position(long term, long index) {}
 
-    record Positions(SortedMap<Long, Position> byGroup) {}
+    /** @param byGroup null if no extension of the server pauses commands */
+    record Positions(@Nullable SortedMap<Long, Position> byGroup) {}
 
     record Holds(List<BackupHold> byExtension) {}
 

@@ -127,7 +127,7 @@ final class AdminServer {
             return new Done();
         });
         serve(AdminCall.END_HOLD, request -> server.extensions().endHold(request.texts(), request.timeout()));
-        PausedLeaders leaders = new PausedLeaders(host);
+        PausedLeaders leaders = new PausedLeaders(host, server.extensions());
         serveAsync(AdminCall.PAUSE, request -> leaders.pause(request.groupIds()));
         serveAsync(
                 AdminCall.END_PAUSE, request -> CompletableFuture.completedFuture(leaders.resume(request.groupIds())));

@@ -7,6 +7,7 @@ import io.flotilla.server.AdminCall.Request;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -48,8 +49,11 @@ final class CommandPause {
 
     private CommandPause() {}
 
-    /** Leaves the cuts on their servers, each named by the prefix and its group id, also after a failure. Blocks. */
-    static void cutAll(AdminCaller caller, List<Servers> groups, String prefix) throws Missed {
+    /** Leaves the cuts on their servers, each named by the prefix and its group id, also after a failure. Blocks.
+     *
+     * @return false if the service has no pause, so that nothing was cut
+     */
+    static boolean cutAll(AdminCaller caller, List<Servers> groups, String prefix) throws Missed {
         for (Servers group : groups) {
             if (group.leader.isEmpty()) {
                 throw new Missed("group " + group.groupId + " has no leader", true);
@@ -64,10 +68,14 @@ final class CommandPause {
                 .forEach(Await::get);
         try {
             Map<Long, Position> paused = ask(caller, leaders, AdminCall.PAUSE, "");
-            Map<Long, Position> cut = ask(caller, cutters, AdminCall.CUT_ALL, prefix);
+            if (paused == null) {
+                return false;
+            }
+            Map<Long, Position> cut = Objects.requireNonNull(ask(caller, cutters, AdminCall.CUT_ALL, prefix));
             for (Servers group : groups) {
                 check(group.groupId, paused.get(group.groupId), cut.get(group.groupId));
             }
+            return true;
         } finally {
             leaders.forEach((server, ids) -> {
                 var unused = caller.on(server, AdminCall.END_PAUSE, Request.ofGroups("", ids), LIMIT);
@@ -90,7 +98,7 @@ final class CommandPause {
                         server, TreeMap::new, Collectors.mapping(Servers::groupId, Collectors.toList())));
     }
 
-    private static Map<Long, Position> ask(
+    private static @Nullable Map<Long, Position> ask(
             AdminCaller caller, Map<String, List<Long>> servers, AdminCall<Positions> call, String prefix)
             throws Missed {
         Map<String, CompletableFuture<Positions>> answers = new TreeMap<>();
@@ -100,7 +108,11 @@ final class CommandPause {
         for (Map.Entry<String, CompletableFuture<Positions>> answer : answers.entrySet()) {
             String server = "server " + answer.getKey();
             try {
-                all.putAll(Await.get(answer.getValue()).byGroup());
+                Map<Long, Position> positions = Await.get(answer.getValue()).byGroup();
+                if (positions == null) {
+                    return null;
+                }
+                all.putAll(positions);
             } catch (FlotillaException.Unsupported e) {
                 throw new Missed(server + " runs release 0.12", false);
             } catch (FlotillaException.DeadlineExceeded e) {

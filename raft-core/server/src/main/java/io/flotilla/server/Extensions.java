@@ -126,6 +126,16 @@ record Extensions(List<ServerExtension> all) implements Layers {
                 .reduce(true, Boolean::logicalAnd);
     }
 
+    @Override
+    public boolean pauseCommands(List<Long> groups, Duration limit) {
+        return all.stream().anyMatch(each -> each.pauseCommands(groups, limit));
+    }
+
+    @Override
+    public void resumeCommands(List<Long> groups) {
+        all.forEach(each -> each.resumeCommands(groups));
+    }
+
     private IntStream holders(List<String> tokens) {
         if (tokens.size() > all.size()) {
             throw new FlotillaException.InvalidRequest("the servers have different extensions; give all the same");

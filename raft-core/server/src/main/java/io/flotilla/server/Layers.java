@@ -49,4 +49,8 @@ interface Layers {
 
     /** Returns whether no hold has lapsed. */
     boolean endHold(List<String> tokens, Duration timeout);
+
+    boolean pauseCommands(List<Long> groups, Duration limit);
+
+    void resumeCommands(List<Long> groups);
 }

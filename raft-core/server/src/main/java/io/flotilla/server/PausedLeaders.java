@@ -2,8 +2,6 @@ package io.flotilla.server;
 
 import io.flotilla.GroupInfo;
 import io.flotilla.NodeHost;
-import io.flotilla.request.LeaderCalls;
-import io.flotilla.request.Leadership;
 import io.flotilla.server.AdminCall.Position;
 import io.flotilla.server.AdminCall.Positions;
 import java.util.List;
@@ -12,10 +10,12 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /** The leaders' part of a {@link CommandPause}. Thread safe, and no method blocks. */
-record PausedLeaders(NodeHost host) {
+record PausedLeaders(NodeHost host, Layers extensions) {
     /** Answers the term and the last index of those groups that this server leads. */
     CompletableFuture<Positions> pause(List<Long> groups) {
-        groups.forEach(group -> leadership().pauseCommands(group, CommandPause.LIMIT));
+        if (!extensions.pauseCommands(groups, CommandPause.LIMIT)) {
+            return CompletableFuture.completedFuture(new Positions(null));
+        }
         // Each call passes through the group's worker, which has then published its last append.
         return CompletableFuture.allOf(groups.stream()
                         .map(group -> host.ready(group, CommandPause.LIMIT))
@@ -24,7 +24,7 @@ record PausedLeaders(NodeHost host) {
     }
 
     AdminCall.Done resume(List<Long> groups) {
-        groups.forEach(leadership()::resumeCommands);
+        extensions.resumeCommands(groups);
         return new AdminCall.Done();
     }
 
@@ -37,9 +37,5 @@ record PausedLeaders(NodeHost host) {
             }
         }
         return new Positions(positions);
-    }
-
-    private Leadership leadership() {
-        return ((LeaderCalls.Host) host.groups()).leadership();
     }
 }

@@ -132,6 +132,19 @@ public interface ServerExtension {
         return Optional.empty();
     }
 
+    /**
+     * Called within a hold on each server that leads some of its groups. Keep commands out of their logs until {@link
+     * #resumeCommands}, for {@code limit} at most, so that the backup is one point in time. Must not block.
+     *
+     * @return false if the layer has no such pause
+     */
+    default boolean pauseCommands(List<Long> groups, Duration limit) {
+        return false;
+    }
+
+    /** Ends the pause of {@link #pauseCommands}, if there is one. Must not block. */
+    default void resumeCommands(List<Long> groups) {}
+
     /** Called on any one server about every three seconds during a hold. The backup ignores an exception. */
     default void continueHold(String token, Duration timeout) {}
 
