@@ -1,6 +1,7 @@
 package io.flotilla.example.kv;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -65,17 +66,36 @@ class InitTest {
 
         private void initialMembersNeedInitTogetherAndOnlyOnce() {
             String flags = nodes.members(1, 2) + FLAGS;
-            CompletableFuture<Void> started = nodes.launchWaiting(flags, 1, 2);
+            CompletableFuture<Void> first = nodes.launchWaiting(flags, 1);
+            CompletableFuture<Void> second = nodes.launchWaiting(flags, 2);
             assertThat(nodes.fails(2, 1, "init")).contains("[n2] to --endpoints");
             awaitRefusal(1, "flotilla-kv init");
 
+            initOnly(1); // as an init that is interrupted
+            first.join();
             nodes.succeeds(1, "init", endpoints(1, 2));
-            started.join();
+            second.join();
             nodes.succeeds(1, "put", "a", "1");
             nodes.stop(1, 2);
             nodes.start(flags, 1, 2);
 
             assertThat(nodes.succeeds(2, "get", "a")).isEqualTo("1");
+
+            nodes.wipe(1);
+            nodes.stop(2);
+            nodes.launch(flags, 2);
+            CompletableFuture<Void> wiped = nodes.launchWaiting(flags, 1);
+            assertThat(nodes.fails(1, 1, "init", "--wait=20s", endpoints(1, 2))).contains("n2 has a cluster");
+            assertThat(nodes.dataDir(1)).doesNotExist();
+
+            nodes.stop(2);
+            initOnly(1);
+            wiped.join();
+        }
+
+        /** The node can close its port before it responds. */
+        private void initOnly(int node) {
+            var unused = catchThrowable(() -> nodes.send(node, "POST", "/raft/init"));
         }
 
         private void wipedSoleMemberAcknowledgesNothingAndInitSeesTheSurvivor() {

@@ -1,7 +1,9 @@
 package io.flotilla.example.kv.cli;
 
+import io.flotilla.example.kv.api.ClusterStatus;
 import io.flotilla.example.kv.api.SeedInfo;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -52,7 +54,7 @@ final class InitCommand extends ClusterAction {
     }
 
     /** One seed decides for all. Initial members do not know each other's HTTP addresses, so each needs a request. */
-    private List<Endpoints> targets(Map<Endpoints, SeedInfo> nodes) {
+    private List<Endpoints> targets(Map<Endpoints, SeedInfo> nodes) throws IOException, InterruptedException {
         List<Endpoints> members = nodes.entrySet().stream()
                 .filter(node ->
                         !node.getValue().member() && node.getValue().token().isEmpty())
@@ -61,16 +63,22 @@ final class InitCommand extends ClusterAction {
         if (members.isEmpty()) {
             return nodes.values().stream().anyMatch(SeedInfo::member) ? List.of() : List.of(cluster);
         }
-        List<SeedInfo> all = List.copyOf(nodes.values());
-        all.stream().filter(node -> !node.member()).forEach(node -> requireSameCluster(node, all));
+        for (SeedInfo node : nodes.values()) {
+            if (!node.member()) {
+                requireSameNewCluster(node, nodes);
+            }
+        }
         return members;
     }
 
-    private static void requireSameCluster(SeedInfo empty, List<SeedInfo> all) {
+    /** An interrupted init has started some initial members. They commit nothing until all have started. */
+    private void requireSameNewCluster(SeedInfo empty, Map<Endpoints, SeedInfo> nodes)
+            throws IOException, InterruptedException {
         Set<String> missing = new TreeSet<>(empty.addresses().keySet());
-        for (SeedInfo node : all) {
+        for (Map.Entry<Endpoints, SeedInfo> each : nodes.entrySet()) {
+            SeedInfo node = each.getValue();
             missing.remove(node.hostId());
-            if (node.member() && !empty.addresses().containsKey(node.hostId())) {
+            if (node.member() && (!empty.addresses().containsKey(node.hostId()) || hasCommitted(each.getKey()))) {
                 throw new CommandFailure(
                         CommandFailure.FAILED,
                         node.hostId() + " has a cluster, and " + empty.hostId() + " would form a second one; start "
@@ -83,6 +91,11 @@ final class InitCommand extends ClusterAction {
                     "a new cluster needs all initial members; add the HTTP addresses of " + missing
                             + " to --endpoints");
         }
+    }
+
+    private boolean hasCommitted(Endpoints node) throws IOException, InterruptedException {
+        return Arrays.stream(retry(() -> node.result("GET", "/raft/groups", ClusterStatus.Group[].class)))
+                .anyMatch(group -> group.commitIndex() > 0);
     }
 
     private void awaitReady() throws IOException, InterruptedException {
