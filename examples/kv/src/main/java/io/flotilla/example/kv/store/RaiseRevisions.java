@@ -24,8 +24,8 @@ public record RaiseRevisions(long commitIndex, long minOffset) {
     /** More writes than a replica can have missed. */
     private static final long FIRST_OFFSET = 1L << 40;
 
-    /** The least step from one repair to the next, whatever the clocks say. */
-    private static final long MIN_STEP = 1L << 32;
+    /** The step of a repair whose clock has not passed the previous repair. */
+    private static final long STEP_WITHOUT_CLOCK = 1L << 32;
 
     private static final Instant EPOCH = Instant.parse("2026-01-01T00:00:00Z");
 
@@ -41,8 +41,9 @@ public record RaiseRevisions(long commitIndex, long minOffset) {
         return new RaiseRevisions(commitIndex, FIRST_OFFSET + seconds * STEP_PER_SECOND);
     }
 
+    /** Follows the clock if possible: a fixed step gives two survivors that are repaired in turn the same offset. */
     long offsetAfter(long offset) {
-        return Math.max(minOffset, offset + MIN_STEP);
+        return minOffset > offset ? minOffset : offset + STEP_WITHOUT_CLOCK;
     }
 
     /** Returns the bytes to propose. */

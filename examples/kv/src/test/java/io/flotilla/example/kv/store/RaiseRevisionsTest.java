@@ -68,6 +68,18 @@ class RaiseRevisionsTest {
     }
 
     @Test
+    void survivorsOfARecentlyRepairedGroupGetOffsetsInTheOrderOfTheirRepairs() {
+        Instant now = Instant.parse("2027-01-01T00:00:00Z");
+        long shared = RaiseRevisions.at(now, 0).offsetAfter(0);
+
+        long first = RaiseRevisions.at(now.plusSeconds(600), 0).offsetAfter(shared);
+        long second = RaiseRevisions.at(now.plusSeconds(1200), 0).offsetAfter(shared);
+
+        assertThat(first).isGreaterThan(shared + 600 * 50_000L);
+        assertThat(second).isGreaterThan(first + 600 * 50_000L);
+    }
+
+    @Test
     void formatsAreFixed() {
         assertThat(HexFormat.of().formatHex(RAISE)).isEqualTo("0105" + "0000000000000001" + "0000010000000000");
         assertThat(HexFormat.of().formatHex(new GroupRecord(1, 2, 3, 4, 5).encode()))
