@@ -16,6 +16,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,8 +44,13 @@ public final class RepairedGroups {
         commitIndexes.keySet().retainAll(groupsWithoutOtherMembers(isolated));
         try (GroupMachines machines = new GroupMachines(config);
                 NodeHost host = NodeHost.open(isolated)) {
+            Map<Long, CompletableFuture<?>> raises = new TreeMap<>();
             for (Map.Entry<Long, Long> each : commitIndexes.entrySet()) {
-                raise(host, machines, each.getKey(), RaiseRevisions.at(Instant.now(), each.getValue()));
+                RaiseRevisions command = RaiseRevisions.at(Instant.now(), each.getValue());
+                raises.put(each.getKey(), raise(host, machines, each.getKey(), command));
+            }
+            for (Map.Entry<Long, CompletableFuture<?>> each : raises.entrySet()) {
+                await(each.getKey(), each.getValue());
             }
         }
         RepairRecord.delete(config.dataDir());
@@ -60,12 +67,20 @@ public final class RepairedGroups {
         }
     }
 
-    private static void raise(NodeHost host, GroupMachines machines, long group, RaiseRevisions command)
+    private static CompletableFuture<?> raise(NodeHost host, GroupMachines machines, long group, RaiseRevisions command)
             throws KvStoreException {
         try {
             host.startReplica(group, GroupMachines.factory(machines.store()));
-            host.propose(group, command.encode(), TIMEOUT).join();
-        } catch (FlotillaException | CompletionException e) {
+            return host.propose(group, command.encode(), TIMEOUT);
+        } catch (FlotillaException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    private static void await(long group, CompletableFuture<?> raise) throws KvStoreException {
+        try {
+            raise.join();
+        } catch (CompletionException e) {
             throw new KvStoreException(
                     "the revisions of the repaired group " + group + " cannot be raised: "
                             + Failure.unwrap(e).getMessage() + "; fix the cause and start again, or restore a backup",
