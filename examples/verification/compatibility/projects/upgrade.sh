@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # upgrade.sh COMMIT: builds that release, and upgrades three of its servers to this checkout, as the manual says.
-# A client of that release places orders throughout, and no call may fail. The run includes a rollback, resizes before
+# A client of that release places orders throughout, and no call may fail. The run includes a full rollback, resizes before
 # and after the last upgrade, a kill and a restore. The servers listen on 127.0.0.1, from the port PORT (27700).
 # Data and logs are kept in examples/verification/compatibility/target/upgrade until the next run.
 set -euo pipefail
@@ -76,9 +76,10 @@ deploy a "$new"
 deploy b "$new"
 flotilla resize 4
 flotilla check
-deploy a "$old"
-deploy a "$new"
 deploy c "$new"
+for id in a b c; do deploy $id "$old"; done
+flotilla check
+for id in a b c; do deploy $id "$new"; done
 
 tool=$new
 flotilla resize 3
@@ -88,7 +89,7 @@ flotilla status --wait
 touch stop
 wait $load || { tail -n 30 load.log; exit 1; }
 flotilla backup backup | tee backup.out
-grep -q '; a consistent cut' backup.out
+grep -q '; one point in time; a consistent cut' backup.out
 audit
 
 for id in a b c; do stop $id TERM; done
