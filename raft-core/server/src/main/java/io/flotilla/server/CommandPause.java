@@ -41,9 +41,17 @@ final class CommandPause {
         /** False if another try would end alike. */
         final boolean mayPass;
 
+        /** The server that has failed or was too slow; empty if the cause is another. */
+        final String server;
+
         Missed(String reason, boolean mayPass) {
+            this(reason, mayPass, "");
+        }
+
+        Missed(String reason, boolean mayPass, String server) {
             super(reason);
             this.mayPass = mayPass;
+            this.server = server;
         }
     }
 
@@ -116,9 +124,9 @@ final class CommandPause {
             } catch (FlotillaException.Unsupported e) {
                 throw new Missed(server + " runs release 0.12", false);
             } catch (FlotillaException.DeadlineExceeded e) {
-                throw new Missed(server + " has not answered within the pause of 2 s", true);
+                throw new Missed(server + " has not answered within the pause of 2 s", true, answer.getKey());
             } catch (FlotillaException e) {
-                throw new Missed(server + " has failed: " + e.getMessage(), true);
+                throw new Missed(server + " has failed: " + e.getMessage(), true, answer.getKey());
             }
         }
         return all;

@@ -10,6 +10,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.rocksdb.RocksDbStores;
 import io.flotilla.server.Backup;
 import io.flotilla.server.ClusterAdmin;
+import io.flotilla.server.ClusterServer;
 import io.flotilla.server.ServerSettings;
 import io.flotilla.server.StoppedServer;
 import io.flotilla.transport.NettyTransport;
@@ -18,15 +19,21 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
+import org.agrona.CloseHelper;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Backups of a real server with eight groups, under load. */
+/** Backups of real servers with eight groups. */
 @Tag("long")
 class PointInTimeBackupTest {
     private static final byte[] ONE = {1};
@@ -89,29 +96,72 @@ class PointInTimeBackupTest {
         assertThat(written.isConsistentCut()).isTrue();
     }
 
-    private ServerSettings settings(String name) throws IOException {
-        try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return ServerSettings.builder(root.resolve(name))
-                    .deployment(name)
-                    .id("a")
-                    .listenAddress("127.0.0.1:" + probe.getLocalPort())
-                    .build();
+    @Test
+    void serverThatCannotCutCostsOnlyOneTry() throws IOException {
+        Map<String, String> members = Map.of("a", freeAddress(), "b", freeAddress(), "c", freeAddress());
+        Deque<AutoCloseable> open = new ArrayDeque<>();
+        try {
+            Map<String, ClusterServer> servers = new TreeMap<>();
+            for (String id : members.keySet()) {
+                ServerSettings settings = ServerSettings.builder(root.resolve(id))
+                        .deployment("live")
+                        .id(id)
+                        .initialMembers(members)
+                        .build();
+                RocksDbStores stores = new RocksDbStores(settings.stateDirectory(), 16 << 20);
+                open.push(stores);
+                ClusterServer server = start(settings, stores, () -> id.equals("c"));
+                open.push(server);
+                servers.put(id, server);
+            }
+            servers.values().forEach(server -> server.ready(TIMEOUT).join());
+            ClusterClient client = ClusterClient.connect(
+                    "live", List.copyOf(members.values()), NettyTransport.factory(NettyTransportConfig.loopback()));
+            open.push(client);
+            Shards shards = Shards.of(client);
+            await().atMost(TIMEOUT).until(() -> shards.status(TIMEOUT).join().settled());
+            // With all leaders on one server, no leadership transfer can cost a try.
+            for (String id : List.of("b", "c")) {
+                Objects.requireNonNull(servers.get(id)).host().drain(TIMEOUT).join();
+            }
+
+            Backup backup = ClusterAdmin.of(client).backup(root.resolve("backup"), TIMEOUT, line -> {});
+
+            assertThat(backup.pointInTime()).isTrue();
+        } finally {
+            CloseHelper.closeAll(open);
         }
+    }
+
+    private ServerSettings settings(String name) throws IOException {
+        return ServerSettings.builder(root.resolve(name))
+                .deployment(name)
+                .id("a")
+                .listenAddress(freeAddress())
+                .build();
+    }
+
+    private static String freeAddress() throws IOException {
+        try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            return "127.0.0.1:" + probe.getLocalPort();
+        }
+    }
+
+    private static ClusterServer start(ServerSettings settings, RocksDbStores stores, BooleanSupplier refusesCuts) {
+        return ShardServer.builder(
+                        settings,
+                        ShardService.builder(stores, Lists::new).groups(8).build())
+                .access(request -> {
+                    if (refusesCuts.getAsBoolean() && request.service().endsWith("cut-all")) {
+                        throw new FlotillaException.Busy("not now");
+                    }
+                })
+                .start();
     }
 
     private void run(ServerSettings settings, BiConsumer<Shards, ClusterAdmin> test) {
         try (var stores = new RocksDbStores(settings.stateDirectory(), 16 << 20);
-                var server = ShardServer.builder(
-                                settings,
-                                ShardService.builder(stores, Lists::new)
-                                        .groups(8)
-                                        .build())
-                        .access(request -> {
-                            if (refusesCuts && request.service().endsWith("cut-all")) {
-                                throw new FlotillaException.Busy("not now");
-                            }
-                        })
-                        .start();
+                var server = start(settings, stores, () -> refusesCuts);
                 var client = ClusterClient.connect(
                         settings.deployment(),
                         List.of(settings.listenAddress()),
