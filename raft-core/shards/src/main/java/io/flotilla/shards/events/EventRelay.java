@@ -237,6 +237,9 @@ public final class EventRelay implements EventDelivery {
         log(key, outcome);
         failure = outcome;
         failingSinceMs = Math.min(failingSinceMs, nowMs);
+        if (key != null && outcome.cause() == null) {
+            return 0; // the sink was not called, so it needs no pause
+        }
         backoffMs = outcome.accepted() > 0
                 ? 0
                 : Math.min(
