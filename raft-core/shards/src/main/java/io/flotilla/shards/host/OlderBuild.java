@@ -65,13 +65,25 @@ public final class OlderBuild {
         }
         Successor successor = find(info, names);
         if (successor.voter == null) {
-            return successor.awaitsAnswer;
+            return successor.awaitsAnswer || leaderMayKnow(info, names);
         }
         if (met.addAll(names.stream().filter(successor.names::contains).toList())) {
             peers.watch(this, true);
             scheduler.schedule(0, this::review);
         }
         return true;
+    }
+
+    /**
+     * A follower's query can always be repeated on the leader. So it is answered here only if the leader has said that
+     * it lacks the names too: a leader that has missed a question, or drains, still leads.
+     */
+    private boolean leaderMayKnow(GroupInfo info, Set<String> names) {
+        if (!info.leader().isKnown() || info.leader().replicaId() == info.replicaId()) {
+            return false;
+        }
+        PeerBuilds.Answer answer = peers.answerOf(info.leader().hostId(), termSinceMs);
+        return answer == null || answer.failed() || !Collections.disjoint(answer.names(), names);
     }
 
     /** Hands the leadership over, or ends the declining if no newer voter is left. */

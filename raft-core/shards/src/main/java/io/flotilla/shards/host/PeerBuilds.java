@@ -41,11 +41,11 @@ public final class PeerBuilds {
      *
      * @param names those for which this build leaves its work to that server's
      */
-    record Answer(long askedMs, long digest, Set<String> names, Set<Long> groups) {}
+    record Answer(long askedMs, long digest, Set<String> names, Set<Long> groups, boolean failed) {}
 
     private final class Peer {
         final String id;
-        volatile Answer answer = new Answer(Long.MIN_VALUE, 0, Set.of(), Set.of());
+        volatile Answer answer = new Answer(Long.MIN_VALUE, 0, Set.of(), Set.of(), true);
         volatile long neededMs;
         /** When the current series of questions began. Guarded by this, as is {@link #polling}. */
         long sinceMs;
@@ -86,7 +86,7 @@ public final class PeerBuilds {
                             ASK)
                     .thenApply(bytes -> decode(askedMs, last, bytes))
                     .whenComplete((next, failure) -> {
-                        answer = failure == null ? next : new Answer(askedMs, last.digest, last.names, Set.of());
+                        answer = failure == null ? next : new Answer(askedMs, last.digest, last.names, Set.of(), true);
                         scheduler.schedule(0, PeerBuilds.this::notifyWatchers);
                         scheduler.schedule(POLL_MS, this::ask);
                     });
@@ -158,6 +158,6 @@ public final class PeerBuilds {
         Set<Long> groups = Set.copyOf(in.numbers());
         long digest = in.number();
         return new Answer(
-                askedMs, digest, digest == last.digest ? last.names : own.leftTo(BuildNames.read(in)), groups);
+                askedMs, digest, digest == last.digest ? last.names : own.leftTo(BuildNames.read(in)), groups, false);
     }
 }
