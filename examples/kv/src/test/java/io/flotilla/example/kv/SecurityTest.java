@@ -246,6 +246,21 @@ class SecurityTest extends NodesTestBase {
     }
 
     @Test
+    void emptySecurityVariableIsRefusedIfItsSettingHasNoOtherValue() throws KvConfigException {
+        List<String> flags = List.of("--host.id=n1", nodes.members(1), "--data.dir=" + nodes.dataDir(1));
+        for (String variable : List.of("FLOTILLA_AUTH_FILE", "FLOTILLA_HTTP_TLS", "FLOTILLA_HTTP_ALLOWED_HOSTS")) {
+            assertThatThrownBy(() -> KvConfigReader.read(flags, Map.of(variable, "")))
+                    .hasMessageContaining(variable + ": it is empty");
+        }
+        List<String> turnedOff = List.of(flags.get(0), flags.get(1), flags.get(2), "--auth.file=");
+
+        assertThat(KvConfigReader.read(turnedOff, Map.of("FLOTILLA_AUTH_FILE", "", "FLOTILLA_JOIN", ""))
+                        .clients()
+                        .authFile())
+                .isNull();
+    }
+
+    @Test
     void everyRouteButHealthAndTheConsoleNeedsARole() throws IOException {
         Path file = Files.writeString(directory.resolve("auth"), "admin token alice tooshort");
         List<String> flags =

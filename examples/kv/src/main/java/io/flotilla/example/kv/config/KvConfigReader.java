@@ -133,6 +133,7 @@ public final class KvConfigReader {
             DataDirChecks.checkOverride(dataDir, settings.overriddenInFile("data.dir"), problems);
         }
         applyRecord();
+        settings.checkEmptySecurityVariables();
     }
 
     /**

@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +42,7 @@ public final class Settings {
     private final List<String> problems;
     private final Set<String> flags = new HashSet<>();
     private final Set<String> emptyInFile = new HashSet<>();
+    private final Set<String> emptySecurityVariables = new TreeSet<>();
     private boolean isRead = true;
 
     /**
@@ -102,16 +104,31 @@ public final class Settings {
     private void readEnvironment(Map<String, String> environment) {
         // Other FLOTILLA_ variables are ignored: Kubernetes sets some for a service named flotilla.
         for (String name : known) {
-            String value =
-                    environment.get("FLOTILLA_" + name.toUpperCase(Locale.ROOT).replace('.', '_'));
+            String value = environment.get(variableOf(name));
+            if (value == null || flags.contains(name)) {
+                continue;
+            }
             // Deployment templates turn unset variables into empty ones, which must not turn access control off.
-            if (value != null
-                    && !flags.contains(name)
-                    && !(unquote(value).isEmpty() && NodeRecord.SECURITY.contains(name))) {
+            if (unquote(value).isEmpty() && NodeRecord.SECURITY.contains(name)) {
+                emptySecurityVariables.add(name);
+            } else {
                 String inFile = values.put(name, unquote(value));
                 if (inFile != null && !inFile.isEmpty()) {
                     overridden.put(name, inFile);
                 }
+            }
+        }
+    }
+
+    private static String variableOf(String name) {
+        return "FLOTILLA_" + name.toUpperCase(Locale.ROOT).replace('.', '_');
+    }
+
+    /** Reports each empty security variable whose setting has no value from the file or the last start. */
+    void checkEmptySecurityVariables() {
+        for (String name : emptySecurityVariables) {
+            if (!values.containsKey(name)) {
+                UnrenderedSetting.problem("").ifPresent(problem -> problems.add(variableOf(name) + ": " + problem));
             }
         }
     }
