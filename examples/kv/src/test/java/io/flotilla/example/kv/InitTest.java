@@ -1,13 +1,19 @@
 package io.flotilla.example.kv;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -24,6 +30,44 @@ class InitTest {
     @ValueSource(strings = {"seeds", "members", "sole member"})
     void emptyNodesWaitForInit(String kind, @TempDir Path directory) throws Exception {
         HostsFileJvm.run(Scenario.class, directory, NAME, kind);
+    }
+
+    @Test
+    void memberThatAConcurrentInitHasStartedIsNotTakenForAWipedOne(@TempDir Path directory) throws IOException {
+        HttpServer first = memberThatStartsAfter("n1", 0);
+        HttpServer second = memberThatStartsAfter("n2", 1);
+        try (TestNodes nodes = new TestNodes(directory)) {
+            String endpoints = "--endpoints=127.0.0.1:%d,127.0.0.1:%d"
+                    .formatted(first.getAddress().getPort(), second.getAddress().getPort());
+
+            assertThat(nodes.succeeds(1, "init", endpoints)).contains("ready");
+        } finally {
+            first.stop(0);
+            second.stop(0);
+        }
+    }
+
+    /** A mock that reports itself as empty in its first responses, and then as a member with committed entries. */
+    private static HttpServer memberThatStartsAfter(String id, int responses) throws IOException {
+        AtomicInteger seen = new AtomicInteger();
+        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.createContext("/", exchange -> {
+            String result = switch (exchange.getRequestURI().getPath()) {
+                case "/raft/seed" ->
+                    "{'hostId':'%s','token':'','member':%b,'addresses':{'n1':'','n2':''}}"
+                            .formatted(id, seen.getAndIncrement() >= responses);
+                case "/raft/groups" -> "[{'commitIndex':1}]";
+                default -> "'OK'";
+            };
+            byte[] body = ("{'code':0,'msg':'','result':" + result + "}")
+                    .replace('\'', '"')
+                    .getBytes(UTF_8);
+            exchange.sendResponseHeaders(200, body.length);
+            exchange.getResponseBody().write(body);
+            exchange.close();
+        });
+        server.start();
+        return server;
     }
 
     /** Exits with 1 if an assertion fails. */

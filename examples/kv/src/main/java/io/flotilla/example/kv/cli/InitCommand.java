@@ -38,7 +38,7 @@ final class InitCommand extends ClusterAction {
         deadlineNs = System.nanoTime() + TimeUnit.NANOSECONDS.convert(duration("--wait", wait));
         Map<Endpoints, SeedInfo> nodes = new LinkedHashMap<>();
         for (Endpoints node : cluster.each()) {
-            nodes.put(node, retry(() -> node.result("GET", "/raft/seed", SeedInfo.class)));
+            nodes.put(node, seedInfo(node));
         }
         List<Endpoints> targets = targets(nodes);
         for (Endpoints target : targets) {
@@ -63,22 +63,26 @@ final class InitCommand extends ClusterAction {
         if (members.isEmpty()) {
             return nodes.values().stream().anyMatch(SeedInfo::member) ? List.of() : List.of(cluster);
         }
-        for (SeedInfo node : nodes.values()) {
-            if (!node.member()) {
-                requireSameNewCluster(node, nodes);
+        for (Map.Entry<Endpoints, SeedInfo> node : nodes.entrySet()) {
+            if (!node.getValue().member()) {
+                requireSameNewCluster(node.getKey(), node.getValue(), nodes);
             }
         }
         return members;
     }
 
     /** An interrupted init has started some initial members. They commit nothing until all have started. */
-    private void requireSameNewCluster(SeedInfo empty, Map<Endpoints, SeedInfo> nodes)
+    private void requireSameNewCluster(Endpoints endpoint, SeedInfo empty, Map<Endpoints, SeedInfo> nodes)
             throws IOException, InterruptedException {
         Set<String> missing = new TreeSet<>(empty.addresses().keySet());
         for (Map.Entry<Endpoints, SeedInfo> each : nodes.entrySet()) {
             SeedInfo node = each.getValue();
             missing.remove(node.hostId());
-            if (node.member() && (!empty.addresses().containsKey(node.hostId()) || hasCommitted(each.getKey()))) {
+            // A concurrent init may have started the empty node before that commit, so ask it again.
+            if (node.member()
+                    && (!empty.addresses().containsKey(node.hostId())
+                            || (hasCommitted(each.getKey())
+                                    && !seedInfo(endpoint).member()))) {
                 throw new CommandFailure(
                         CommandFailure.FAILED,
                         node.hostId() + " has a cluster, and " + empty.hostId() + " would form a second one; start "
@@ -91,6 +95,10 @@ final class InitCommand extends ClusterAction {
                     "a new cluster needs all initial members; add the HTTP addresses of " + missing
                             + " to --endpoints");
         }
+    }
+
+    private SeedInfo seedInfo(Endpoints node) throws IOException, InterruptedException {
+        return retry(() -> node.result("GET", "/raft/seed", SeedInfo.class));
     }
 
     private boolean hasCommitted(Endpoints node) throws IOException, InterruptedException {
