@@ -32,7 +32,7 @@ record Request(
                 uri,
                 contentTypeHeader,
                 body,
-                new Sender(Caller.UNRESTRICTED, null, false, false, null, "", false, Watch::close));
+                new Sender(Caller.UNRESTRICTED, null, false, false, null, "", false, false, Watch::close));
     }
 
     static Request of(String method, String uri, String contentTypeHeader, byte[] body, Sender sender) {

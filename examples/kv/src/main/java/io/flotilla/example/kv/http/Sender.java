@@ -1,6 +1,7 @@
 package io.flotilla.example.kv.http;
 
 import io.flotilla.example.kv.api.Caller;
+import io.flotilla.example.kv.api.Release;
 import io.flotilla.example.kv.api.Watch;
 import io.flotilla.example.kv.security.AccessControl;
 import io.netty.channel.Channel;
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param host the Host header; null if there is none
  * @param lastEventId the Last-Event-ID header; empty if there is none
  * @param isEventSource whether the Accept header names server-sent events, as that of every EventSource does
+ * @param namesRelease whether the request has {@link Release#HEADER}
  * @param watchOwner takes ownership of a watch that the request opens
  */
 record Sender(
@@ -29,6 +31,7 @@ record Sender(
         @Nullable String host,
         String lastEventId,
         boolean isEventSource,
+        boolean namesRelease,
         Consumer<Watch> watchOwner) {
     static Sender of(HttpHeaders headers, Channel channel, AccessControl access, Consumer<Watch> watchOwner) {
         return new Sender(
@@ -39,6 +42,7 @@ record Sender(
                 headers.get(HttpHeaderNames.HOST),
                 headers.get("last-event-id", ""),
                 acceptsEvents(headers),
+                headers.contains(Release.HEADER),
                 watchOwner);
     }
 
