@@ -10,9 +10,13 @@ import io.flotilla.entities.Entity;
 import io.flotilla.entities.EntityClient;
 import io.flotilla.entities.Event;
 import io.flotilla.entities.Kind;
+import io.flotilla.shards.host.ShardHealth;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -37,6 +41,8 @@ class UndeclaredEventsTest extends ShardFaults {
 
     @Kind("card")
     static final class Newer extends Entity<State> {
+        record Paid() implements Event {}
+
         record Charged() implements Event {}
 
         void on(Pay pay, Context<State> card) {
@@ -54,6 +60,59 @@ class UndeclaredEventsTest extends ShardFaults {
 
     @Test
     void waitingEventsDoNotDelayThoseOfOtherKeys() {
+        EntityClient<Older> cards = rollBackWith(WAITING_KEYS);
+        cluster.await(cards.call("other", new Pay()));
+        cluster.stage.runFor(10_000);
+        assertThat(delivered).containsExactly("other");
+
+        deploy(new Newer());
+        cluster.stage.runFor(10_000);
+        assertThat(delivered).hasSize(1 + WAITING_KEYS);
+    }
+
+    @Test
+    void waitingEventsDoNotDelayTheRetryOfAnotherKey() {
+        EntityClient<Older> cards = rollBackWith(WAITING_KEYS);
+        cluster.stage.runFor(30_000);
+
+        sinkIsDown = true;
+        cluster.await(cards.call("other", new Pay()));
+        cluster.stage.runFor(500);
+        sinkIsDown = false;
+        cluster.stage.runFor(3_000);
+
+        assertThat(delivered).containsExactly("other");
+    }
+
+    @Test
+    void waitingEventsDoNotHoldUpARollingRestart() {
+        rollBackWith(20);
+        cluster.stage.runFor(30_000);
+
+        assertThat(health(ShardHealth::problems)).isEmpty();
+        assertThat(health(ShardHealth::warnings)).contains("the events of 20 keys wait", "flotilla events --skip");
+    }
+
+    @Test
+    void tooManyWaitingKeysAreAProblemUntilOneNewerServerReturns() {
+        int keys = 1_010;
+        EntityClient<Older> cards = rollBackWith(keys);
+        cluster.await(cards.call("other", new Pay()));
+        cluster.stage.runFor(30_000);
+        assertThat(delivered).isEmpty();
+        assertThat(health(ShardHealth::problems)).contains("its events are not delivered", "does not declare");
+
+        cluster.machinesOf = id -> Entities.of(new Newer()).get();
+        cluster.crash("h2");
+        cluster.start("h2");
+        cluster.stage.runFor(30_000);
+
+        assertThat(Set.copyOf(delivered)).hasSize(1 + keys);
+        assertThat(health(ShardHealth::problems)).isEmpty();
+    }
+
+    /** Leaves one event of the newer build pending for each of so many keys. */
+    private EntityClient<Older> rollBackWith(int waitingKeys) {
         cluster = new ShardStage(1, 1);
         cluster.machinesOf = id -> Entities.of(new Newer()).get();
         cluster.sink = EmittedEvent.sink(event -> {
@@ -64,18 +123,17 @@ class UndeclaredEventsTest extends ShardFaults {
         });
         cluster.bootstrap();
         EntityClient<Older> cards = EntityClient.of(Shards.of(cluster.client("web"), cluster.scheduler), Older.class);
-        for (int i = 0; i < WAITING_KEYS; i++) {
+        for (int i = 0; i < waitingKeys; i++) {
             cluster.await(cards.call("waits" + i, new Pay()));
         }
-
         deploy(new Older());
-        cluster.await(cards.call("other", new Pay()));
-        cluster.stage.runFor(10_000);
-        assertThat(delivered).containsExactly("other");
+        return cards;
+    }
 
-        deploy(new Newer());
-        cluster.stage.runFor(10_000);
-        assertThat(delivered).hasSize(1 + WAITING_KEYS);
+    private String health(Function<ShardHealth, List<String>> lines) {
+        return cluster.up().stream()
+                .flatMap(id -> lines.apply(cluster.service(id).health).stream())
+                .collect(Collectors.joining("\n"));
     }
 
     private void deploy(Entity<State> build) {

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -140,6 +141,7 @@ public final class EventRelay implements EventDelivery {
             long sinceMs = context.scheduler.nowMs() - STALLED_MS;
             List<ParkedKeys.Parked> failing = parked.failingSince(sinceMs).stream()
                     .filter(each -> each.failingSinceMs > acceptedMs)
+                    .filter(each -> !Objects.requireNonNull(each.failure).awaitsDeploy())
                     .toList();
             SinkCalls.Delivered last = failingSinceMs <= sinceMs
                     ? failure
@@ -235,11 +237,11 @@ public final class EventRelay implements EventDelivery {
             retries.task.wake();
         }
         log(key, outcome);
+        if (key != null && outcome.awaitsDeploy()) {
+            return 0;
+        }
         failure = outcome;
         failingSinceMs = Math.min(failingSinceMs, nowMs);
-        if (key != null && outcome.cause() == null) {
-            return 0; // the sink was not called, so it needs no pause
-        }
         backoffMs = outcome.accepted() > 0
                 ? 0
                 : Math.min(
@@ -315,8 +317,10 @@ public final class EventRelay implements EventDelivery {
             key.limit = 1;
             key.onFailure(page.events().get(outcome.accepted()).id(), outcome, nowMs);
             log(key, outcome);
-            retryBackoffMs = Math.min(MAX_KEY_BACKOFF_MS, Math.max(FIRST_BACKOFF_MS, 2 * retryBackoffMs));
-            retries.task.holdOff(retryBackoffMs);
+            if (!outcome.awaitsDeploy()) {
+                retryBackoffMs = Math.min(MAX_KEY_BACKOFF_MS, Math.max(FIRST_BACKOFF_MS, 2 * retryBackoffMs));
+                retries.task.holdOff(retryBackoffMs);
+            }
         } else if (outcome.accepted() == page.events().size() && !page.full() && Arrays.equals(key.last, last)) {
             parked.release(key);
         } else {

@@ -141,7 +141,7 @@ public final class HandlerRelay implements EventDelivery {
     @Override
     public synchronized String problem() {
         List<ParkedKeys.Parked> failing = failingForLong(false).stream()
-                .filter(key -> !awaitsDeploy(Objects.requireNonNull(key.failure)))
+                .filter(key -> !Objects.requireNonNull(key.failure).awaitsDeploy())
                 .toList();
         List<ParkedKeys.Parked> down = failing.size() >= MAX_KEYS
                 ? failing
@@ -178,11 +178,6 @@ public final class HandlerRelay implements EventDelivery {
         SinkCalls.Delivered failure = own == null ? null : own.range.failure;
         HandlerSlots.Ticket ticket = own == null ? null : own.ticket;
         return failure != null ? failure.detail() : ticket != null ? "it waits for a slot of " + ticket.type() : "";
-    }
-
-    /** A missing handler or format is no outage, and must not hold up the deploy that brings it. */
-    private static boolean awaitsDeploy(SinkCalls.Delivered outcome) {
-        return outcome.cause() == null && outcome.blamesKey();
     }
 
     /** @param unstorable selects the keys with an invalid reply, which await a deploy too, or else the others */
