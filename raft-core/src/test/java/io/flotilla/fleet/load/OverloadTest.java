@@ -209,7 +209,7 @@ class OverloadTest {
             sim.await(sim.host(1).transferLeadership(1, 1, Fleet.MEDIUM));
         }
         // So that h1 does not hand over to a faster replica.
-        List.of(2, 3).forEach(host -> sim.host(host).groups().declineLeadership(1));
+        List.of(2, 3).forEach(host -> sim.await(sim.host(host).drain(Fleet.MEDIUM)));
         Crowd crowd = new Crowd(sim, 1_000, 10);
         crowds.add(crowd);
         crowd.run(20);

@@ -11,6 +11,7 @@ import io.flotilla.fleet.StubMachine;
 import io.flotilla.sim.Stage;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
+import java.lang.management.ManagementFactory;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,7 +31,9 @@ class RetainedMemoryTest {
     private final Stage stage = new Stage(1, 7, EngineConfig.DEFAULT.withWorkers(1, 1));
     private final NodeHost host = stage.start("h1");
     private final List<WeakReference<byte @Nullable []>> arrays = new ArrayList<>();
-    private long liveResults;
+    private int results;
+    private long firstHeapMb;
+    private long lastHeapMb;
 
     private void start(Function<Command, Result> script) {
         host.startReplica(GroupConfig.founding(1, 1, Map.of(1L, "h1")), StubMachine.inMemory(script));
@@ -38,9 +41,14 @@ class RetainedMemoryTest {
     }
 
     private Result largeResult() {
-        byte[] data = new byte[1_000_000];
-        arrays.add(new WeakReference<>(data));
-        return new Result(0, data);
+        results++;
+        return new Result(0, new byte[1_000_000]);
+    }
+
+    /** The engine copies each result, so a weak reference cannot follow it. */
+    private static long liveHeapMb() {
+        System.gc();
+        return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed() / 1_000_000;
     }
 
     private long countLiveArrays() {
@@ -56,8 +64,10 @@ class RetainedMemoryTest {
     @Test
     void resultsOfTimedOutProposalsAreDroppedWithinABatch() {
         start(command -> {
-            if (arrays.size() == COMMANDS - 1) {
-                liveResults = countLiveArrays();
+            if (results == 0) {
+                firstHeapMb = liveHeapMb();
+            } else if (results == COMMANDS - 1) {
+                lastHeapMb = liveHeapMb();
             }
             return largeResult();
         });
@@ -73,8 +83,8 @@ class RetainedMemoryTest {
         stage.runFor(1_000);
 
         assertThat(calls.get(COMMANDS - 1)).isCompletedExceptionally();
-        assertThat(arrays).hasSize(COMMANDS);
-        assertThat(liveResults).isBetween(1L, 4L);
+        assertThat(results).isEqualTo(COMMANDS);
+        assertThat(lastHeapMb - firstHeapMb).as("MB kept of 100").isLessThan(10);
     }
 
     @Test
@@ -95,7 +105,10 @@ class RetainedMemoryTest {
     @Test
     void quarantinedReplicaFreesTheResultsOfItsLastBatch() {
         start(command -> {
-            if (arrays.size() == 10) {
+            if (results == 0) {
+                firstHeapMb = liveHeapMb();
+            } else if (results == 10) {
+                lastHeapMb = liveHeapMb();
                 throw new IllegalStateException("a bug");
             }
             return largeResult();
@@ -106,6 +119,7 @@ class RetainedMemoryTest {
         }
         awaitQuarantine();
 
-        assertThat(countLiveArrays()).isZero();
+        assertThat(lastHeapMb - firstHeapMb).as("MB in the batch").isGreaterThan(6);
+        assertThat(liveHeapMb() - firstHeapMb).as("MB kept").isLessThan(4);
     }
 }
