@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.entities.Command;
 import io.flotilla.entities.Context;
+import io.flotilla.entities.Emits;
 import io.flotilla.entities.Entity;
 import io.flotilla.entities.Event;
 import io.flotilla.entities.Kind;
@@ -41,6 +42,7 @@ class BootMapperTest {
     private static final Fields EMPTY = new Fields(0, 0, false, null, "", List.of(), Map.of());
 
     @Kind("blank")
+    @Emits(Fields.class)
     static class Blank extends Entity<Fields> {
         record Clear() implements Command<Fields> {}
 
