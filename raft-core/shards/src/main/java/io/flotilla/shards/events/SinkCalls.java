@@ -57,8 +57,8 @@ public final class SinkCalls {
     public record Delivered(
             int accepted, String failure, @Nullable Throwable cause, boolean blamesKey, long tookMs) {
         /**
-         * Whether this build has left the event alone. That is no outage of the sink, so it must neither slow down other
-         * keys, nor hold up the deploy that brings the remedy.
+         * Whether this build has left the event alone. That is no outage of the sink, so it must neither slow down
+         * other keys, nor hold up the deploy that brings the remedy.
          */
         boolean awaitsDeploy() {
             return cause == null && blamesKey;
