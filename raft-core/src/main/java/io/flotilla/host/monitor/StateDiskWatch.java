@@ -123,7 +123,7 @@ public final class StateDiskWatch implements EngineAgent {
         Map<FileStore, Disk> measured = new LinkedHashMap<>();
         Map<Path, DiskUsage> low = new LinkedHashMap<>();
         for (Path root : directories.roots()) {
-            DiskUsage usage = DiskUsage.of(root);
+            DiskUsage usage = usageOf(root);
             if (usage != null) {
                 measured.putIfAbsent(usage.disk(), new Disk(root, usage));
                 if (usage.isLow()) {
@@ -133,6 +133,17 @@ public final class StateDiskWatch implements EngineAgent {
         }
         disks = List.copyOf(measured.values());
         engine.snapshots().space().setLowStateDisks(low);
+    }
+
+    /** A released ballast counts as used. Otherwise replicas would resume, and fill the space of the next deletion. */
+    private @Nullable DiskUsage usageOf(Path root) {
+        DiskUsage usage = DiskUsage.of(root);
+        SharedStore store = directories.sharedStoreAt(root);
+        if (usage == null || store == null) {
+            return usage;
+        }
+        long freeBytes = usage.freeBytes() - store.missingBallastBytes(usage.reserveBytes());
+        return new DiskUsage(usage.disk(), Math.max(0, freeBytes), usage.totalBytes());
     }
 
     /** A report of an idle disk is repeated less often, unless a leader that has missed it would fill the disk. */

@@ -18,8 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the replica directories that no replica of this host owns. They are never deleted automatically, because the
- * log's disk may only be unmounted, and they may be the last copy. One thread scans, and any thread reads the result.
+ * Finds the replica directories that no replica of this host owns, and the shared store that the host has left. They
+ * are never deleted automatically, because the log's disk may only be unmounted, and they may be the last copy. One
+ * thread scans, and any thread reads the result.
  */
 final class UnownedDirectories {
     private static final Logger LOG = LoggerFactory.getLogger(UnownedDirectories.class);
@@ -70,7 +71,7 @@ final class UnownedDirectories {
     private boolean isUnowned(Path root, Path entry) throws IOException {
         Matcher name = NAME.matcher(String.valueOf(entry.getFileName()));
         if (!name.matches()) {
-            return false;
+ return entry.equals(ReplicaDirectory.ofSharedStore(root).path()) && directories.hasLeftStore(root);
         }
         ReplicaKey key = new ReplicaKey(Long.parseLong(name.group(1)), Long.parseLong(name.group(2)));
         // In this order, because a directory is forgotten only after it is deleted.

@@ -182,7 +182,8 @@ public final class FailedReplicas {
                 || entry == null
                 || !entry.key().equals(key)
                 || !needsReplacement(key.groupId())
-                || host.lifecycle().directories.isForeign(key)
+                || spaceRestarts.isAboutToRestart(key.groupId())
+ || host.lifecycle().directories.isForeign(key)
                 || !host.canDeleteState(entry)) {
             return false;
         }

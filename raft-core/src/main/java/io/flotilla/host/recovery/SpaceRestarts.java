@@ -1,5 +1,6 @@
 package io.flotilla.host.recovery;
 
+import java.util.concurrent.ConcurrentSkipListSet;
 import io.flotilla.replica.ReplicaHandle;
 import java.util.Set;
 import java.util.TreeSet;
@@ -16,8 +17,11 @@ final class SpaceRestarts {
     private static final long MAX_PAUSE_NS = 60_000_000_000L;
 
     private final RecoveryContext host;
-    private final Set<Long> waiting = new TreeSet<>();
-    private long pauseNs = FIRST_PAUSE_NS;
+    private final Set<Long> waiting = new ConcurrentSkipListSet<>();
+ /** When a state disk was last seen to be low. */
+ private volatile long lowNs;
+
+ private long pauseNs = FIRST_PAUSE_NS;
     private boolean anyWaited;
     private long restartedNs;
     private long dueNs;
@@ -25,12 +29,16 @@ final class SpaceRestarts {
     SpaceRestarts(RecoveryContext host) {
         this.host = host;
         this.restartedNs = host.nowNs() - 2 * MAX_PAUSE_NS;
+ this.lowNs = restartedNs;
     }
 
     /** Call periodically, with the groups whose replica has failed and is not being rebuilt. */
     void poll(Set<Long> failed) {
         long nowNs = host.nowNs();
-        waiting.removeIf(this::hasEnded);
+        if (host.snapshots().space().isStateDiskLow()) {
+ lowNs = nowNs;
+ }
+ waiting.removeIf(this::hasEnded);
         failed.stream().filter(this::lacksSpace).forEach(waiting::add);
         Set<Long> ready = new TreeSet<>(waiting);
         ready.retainAll(failed);
@@ -45,6 +53,13 @@ final class SpaceRestarts {
             pauseNs = Math.min(2 * pauseNs, MAX_PAUSE_NS);
             dueNs = nowNs + pauseNs;
         }
+    }
+
+    /** Whether the replica's disk has just got room, so that its restart is due. Thread safe. */
+    boolean isAboutToRestart(long groupId) {
+        return waiting.contains(groupId)
+                && !host.snapshots().space().isStateDiskLow()
+                && host.nowNs() - lowNs < 2 * MAX_PAUSE_NS;
     }
 
     /** A replica keeps waiting through its failed restarts, until it runs or is deleted. */

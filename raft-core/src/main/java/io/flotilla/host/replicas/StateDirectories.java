@@ -155,6 +155,23 @@ public final class StateDirectories {
         });
     }
 
+    /** Null unless a factory has named a shared store with that root. */
+    public @Nullable SharedStore sharedStoreAt(Path root) {
+        return sharedStores.get(root);
+    }
+
+    /** Whether this host's shared store under that root is closed, and holds only deleted replicas. Blocks. */
+    public boolean hasLeftStore(Path root) throws IOException {
+        if (sharedStores.containsKey(root)
+                || !owner.text().equals(ReplicaDirectory.ofSharedStore(root).owner())) {
+            return false;
+        }
+        List<Location> inStore = locations.values().stream()
+                .filter(each -> each.record.shared() && root.equals(tryRootOf(each.record)))
+                .toList();
+        return !inStore.isEmpty() && inStore.stream().allMatch(each -> each.obsolete);
+    }
+
     public Collection<SharedStore> sharedStores() {
         return sharedStores.values();
     }

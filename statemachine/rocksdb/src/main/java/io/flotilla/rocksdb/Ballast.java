@@ -19,11 +19,16 @@ final class Ballast {
         this.file = file;
     }
 
-    /** Adds up to {@code maxBytes}, unless the disk is near its reserve. Blocks. */
+    /** The bytes that the file lacks on that disk. Blocks. */
+    long missingBytes(long reserveBytes) {
+        return Math.max(0, Math.min(MAX_BYTES, reserveBytes / 4) - file.toFile().length());
+    }
+
+    /** Adds up to {@code maxBytes}, if the whole file leaves RocksDB the room to resume. Blocks. */
     synchronized void grow(Disk disk, long maxBytes) {
-        long wantedBytes = Math.min(MAX_BYTES, disk.reserveBytes() / 4);
-        long leftBytes = Math.min(maxBytes, wantedBytes - file.toFile().length());
-        if (leftBytes <= 0 || disk.isLow()) {
+        long missingBytes = missingBytes(disk.reserveBytes());
+        long leftBytes = Math.min(maxBytes, missingBytes);
+        if (leftBytes <= 0 || !new Disk(disk.freeBytes() - missingBytes, disk.reserveBytes()).hasRoomToResume()) {
             return;
         }
         try (FileOutputStream out = new FileOutputStream(file.toFile(), true)) {

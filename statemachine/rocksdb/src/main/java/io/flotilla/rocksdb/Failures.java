@@ -14,9 +14,9 @@ import org.rocksdb.Status;
 
 /** Translates RocksDB's errors, and tells damage from other failures, such as a full disk. */
 final class Failures {
-    /** Java's status has no subcode for a file that is missing or that the disk cannot read. */
-    private static final Pattern LOST_FILE =
-            Pattern.compile("\\.(sst|blob): No such file|While (pread|reading).*: Input/output error");
+    // These are RocksDB's own words. Those of the C library follow them, and depend on the library and the locale.
+    private static final Pattern FAILED_READ = Pattern.compile("While (pread|reading)");
+    private static final Pattern TABLE_FILE = Pattern.compile("\\.(sst|blob): ");
 
     /** The lock of another process, or of this one. */
     private static final Pattern LOCKED = Pattern.compile("While lock file|lock hold by current process");
@@ -31,8 +31,15 @@ final class Failures {
     private Failures() {}
 
     static boolean isDamage(RocksDBException failure) {
+        String message = String.valueOf(failure.getMessage());
         return hasCode(failure, Status.Code.Corruption)
-                || LOST_FILE.matcher(String.valueOf(failure.getMessage())).find();
+                || FAILED_READ.matcher(message).find()
+                || (isMissingFile(failure) && TABLE_FILE.matcher(message).find());
+    }
+
+    /** Java has no name for RocksDB's subcode PathNotFound, which is the only such subcode of an error of a file. */
+    private static boolean isMissingFile(RocksDBException failure) {
+        return hasCode(failure, Status.Code.IOError) && failure.getStatus().getSubCode() == Status.SubCode.Undefined;
     }
 
     static boolean isFull(RocksDBException failure) {

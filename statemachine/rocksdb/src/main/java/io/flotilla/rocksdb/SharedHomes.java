@@ -49,6 +49,11 @@ final class SharedHomes implements SharedStore {
     }
 
     @Override
+    public long missingBallastBytes(long reserveBytes) {
+        return files.ballast.missingBytes(reserveBytes);
+    }
+
+    @Override
     public List<String> problems() {
         return Stream.of(database.warnings(), database.reclaimer.problems())
                 .flatMap(List::stream)

@@ -1,5 +1,6 @@
 package io.flotilla.rocksdb;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -18,6 +19,13 @@ class NativeLibraryTest {
             new Replica(new RocksDbStores(root, Replicas.MEMORY_BYTES), root).close();
             Runtime.getRuntime().halt(0);
         }
+    }
+
+    @Test
+    void olderRocksDbIsRefusedWithTheRemedy() {
+        assertThatThrownBy(() -> NativeLibrary.requireVersion(10, 9))
+                .isInstanceOf(IllegalStateException.class)
+                .hasMessageContainingAll("has RocksDB 10.9", "11.8 or later", "org.rocksdb:rocksdbjni");
     }
 
     @Test

@@ -1,5 +1,9 @@
 package io.flotilla.rocksdb;
 
+import io.flotilla.statemachine.Command;
+import java.util.stream.IntStream;
+import java.util.concurrent.atomic.AtomicInteger;
+import io.flotilla.statemachine.testkit.SmallDisk;
 import static io.flotilla.rocksdb.SharedStage.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -191,6 +195,48 @@ class SharedHostTest {
         assertThat(hosts.start("h1")).isEmpty();
         assertThat(hosts.read("h1", 1)).isEqualTo("group=1");
     }
+
+    @Test
+    void healthNamesTheSharedStoreThatAHostHasLeft() throws IOException {
+        foundWithRow(1, 3);
+        Path left = root.resolve("h3").resolve("all-groups");
+        hosts.kill("h3");
+        switchStore("h3");
+        hosts.start("h3");
+        hosts.stage.runFor(6_000);
+        assertThat(problems("h3").toString()).doesNotContain("owns the directory");
+
+        hosts.await(hosts.host("h3").groups().rebuild(1, TIMEOUT));
+        hosts.kill("h3");
+        hosts.start("h3");
+
+        hosts.until(() -> problems("h3").toString().contains("owns the directory " + left));
+        Directories.delete(left);
+        hosts.until(() -> problems("h3").isEmpty());
+    }
+
+    @Test
+    void spaceOfAReleasedBallastCountsAsUsed(@TempDir Path scratch) throws Exception {
+        try (SmallDisk disk = SmallDisk.mount(scratch, 64);
+                SharedStage small = new SharedStage(disk.path(), 1)) {
+            small.found(1, 1);
+            SharedFiles files = small.store("h1").database().files;
+            long ballastBytes = Files.size(files.directory.ballast());
+            disk.fillUp();
+
+            assertThat(files.ballast.release()).isTrue();
+            small.store("h1").reclaim();
+            small.stage.runFor(2_000);
+
+            assertThat(disk.path().toFile().getUsableSpace()).isGreaterThan(ballastBytes / 2);
+            assertThat(small.host("h1").info().state().freeBytes()).isLessThan(ballastBytes / 8);
+            disk.free();
+            small.store("h1").reclaim();
+            assertThat(files.directory.ballast()).hasSize(ballastBytes);
+        }
+    }
+
+    
 
     private void switchStore(String id) {
         if (hosts.others.remove(id) == null) {

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The engine's view of a database that holds the states of many replicas. Its files are in
- * {@link ReplicaDirectory#ofSharedStore}. Thread safe; no method blocks.
+ * {@link ReplicaDirectory#ofSharedStore}. Thread safe; methods do not block, unless they say so.
  */
 public interface SharedStore {
     /** An absolute, normalized path. */
@@ -24,6 +24,9 @@ public interface SharedStore {
      */
     @Nullable
     String refusal();
+
+    /** The free space that belongs to the store's ballast, and that no replica may use. Blocks. */
+    long missingBallastBytes(long reserveBytes);
 
     /** The other lines for the host's health, each with its remedy. */
     List<String> problems();

@@ -1,5 +1,7 @@
 package io.flotilla.sim.fleet.episode;
 
+import io.flotilla.statemachine.StopSignal;
+import java.nio.file.Files;
 import static io.flotilla.sim.fleet.episode.StateHosts.GROUP;
 import static io.flotilla.sim.fleet.episode.StateHosts.MEMBERS;
 import static io.flotilla.sim.fleet.episode.StateHosts.TABLE_BYTES;
@@ -28,8 +30,9 @@ final class StateDiskFaults {
         ALL_STATES_DAMAGED,
         FOREIGN_STATE_DISK,
         STATE_WITHOUT_ITS_LOG,
-        NEARLY_FULL_STATE_DISK
-    }
+ NEARLY_FULL_STATE_DISK,
+ FULL_DISK_WITHOUT_A_SPARE
+ }
 
     private static final Duration REPLACE_AFTER = Duration.ofSeconds(15);
     private static final String DAMAGED = "has a damaged state";
@@ -52,7 +55,8 @@ final class StateDiskFaults {
                 case FOREIGN_STATE_DISK -> faults.swapDisk();
                 case STATE_WITHOUT_ITS_LOG -> faults.loseLog();
                 case NEARLY_FULL_STATE_DISK -> faults.moveToFullDisk();
-            }
+ case FULL_DISK_WITHOUT_A_SPARE -> faults.fillDisk();
+ }
             hosts.within(
                     () -> hosts.voters().size() == 3
                             && hosts.damagedDirectories().isEmpty(),
@@ -175,6 +179,30 @@ final class StateDiskFaults {
                 "an unowned directory is gone, or has the wrong size");
         former.delete();
         hosts.within(() -> !hosts.reports(hostId, "owns the directory"), "a deleted directory is reported");
+    }
+
+    /** The replica only lacks space, so it must keep its id, also while it restarts after the disk has got room. */
+    private void fillDisk() {
+        String hostId = anyMember();
+        long replicaId = hosts.host(hostId).info(GROUP).replicaId();
+        CrashFileSystem disk = hosts.disk(hostId);
+        hosts.counters = () -> new CheckedCounter(TABLE_BYTES) {
+            @Override
+            public long open(Path directory, StopSignal stop) throws IOException {
+                if (Files.getFileStore(directory).getUsableSpace() == 0) {
+                    throw new IOException("no room to recover");
+                }
+                return super.open(directory, stop);
+            }
+        };
+        hosts.crash(hostId);
+        disk.setCapacity(disk.usedBytes());
+        hosts.require(hosts.start(hostId).containsKey(GROUP), "the replica has opened without space");
+        hosts.invariant = () -> requireVoters(3);
+        hosts.writeFor(episode.numbers.pick(2, 4) * REPLACE_AFTER.toMillis());
+        disk.setCapacity(100L * TABLE_BYTES);
+        hosts.within(() -> hosts.votes(hostId), "the replica does not restart");
+        hosts.require(hosts.host(hostId).info(GROUP).replicaId() == replicaId, "the replica was replaced");
     }
 
     /** The disk is too small for the snapshot, or for the snapshot and the reserve. */

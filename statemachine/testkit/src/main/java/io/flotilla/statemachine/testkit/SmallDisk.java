@@ -90,9 +90,8 @@ public record SmallDisk(Path path) implements AutoCloseable {
         } catch (FileSystemException e) {
             throw e; // the file could not be created
         } catch (IOException e) {
-            // The message depends on the locale.
-            if (!String.valueOf(e.getMessage()).contains("space")
-                    && path.toFile().getUsableSpace() >= PIECE_BYTES) {
+            // A copy-on-write file system refuses writes while it still reports some free space.
+ if (path.toFile().getUsableSpace() > path.toFile().getTotalSpace() / 4) {
                 throw e;
             }
             return filler;
