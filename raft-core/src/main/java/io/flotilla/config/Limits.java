@@ -53,7 +53,8 @@ public final class Limits {
     public static final int MAX_REASON_BYTES = 1024;
 
     /**
-     * The maximum number of stuck threads that a user-code pool replaces at a time. Bounds the cost of hanging code.
+     * The maximum number of stuck threads that a pool replaces at a time, which bounds the cost of hanging code. The
+     * pools for updates, lookups and snapshots replace up to 256.
      */
     public static final int MAX_REPLACED_THREADS = 8;
 

@@ -80,6 +80,7 @@ public final class GroupCallServer {
         if (call instanceof GroupCall.Query query) {
             long index = query.lease() ? ReadRequest.LEASE : ReadRequest.READ_INDEX;
             ReadRequest read = new ReadRequest(groupId, query.query(), index, timeoutNs);
+            read.requireLeader();
             if (request.isForRemoteCaller()) {
                 read.markForRemoteCaller();
             }

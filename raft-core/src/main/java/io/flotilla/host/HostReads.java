@@ -106,7 +106,7 @@ public final class HostReads implements Reads {
             throw Divergence.refusal(handle.key());
         }
         try {
-            return handle.machine().lookup(query);
+            return handle.machine().lookup(query, handle.machine()::isClosed);
         } catch (FlotillaException e) {
             throw handle.machine().isClosed() ? handle.lookupFailure(e) : e;
         } catch (Throwable e) { // user code may throw anything

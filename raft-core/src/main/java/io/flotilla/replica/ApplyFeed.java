@@ -1,5 +1,6 @@
 package io.flotilla.replica;
 
+import java.util.stream.Stream;
 import io.flotilla.FlotillaException;
 import io.flotilla.HostMetrics;
 import io.flotilla.config.Limits;
@@ -439,6 +440,11 @@ final class ApplyFeed {
     void onFailed(ApplyTask failed) {
         failed.clear();
         busy = false;
+    }
+
+    /** The lookups of the running task and the next. */
+    Stream<LookupTask> lookups() {
+        return busy ? Stream.concat(task().lookups.stream(), lookups.stream()) : lookups.stream();
     }
 
     /** Whether callers wait for the running task or the next. */

@@ -97,25 +97,23 @@ public final class HandOver {
      * As {@link #start(Cause, long)}, for a drain. The leader's calls are paused only if there is a successor.
      *
      * @param chooser picks one of the hosts that are equally good
-     * @param mayWait whether the drain still has time to wait for the leader's calls
+     * @param waitNs how much longer the drain may wait for the leader's calls
      */
-    public void drain(Function<List<String>, String> chooser, boolean mayWait, long nowNs) {
-        start(Cause.DRAIN, chooser, () -> pauseCalls() && mayWait, nowNs);
+    public void drain(Function<List<String>, String> chooser, long waitNs, long nowNs) {
+        start(Cause.DRAIN, chooser, () -> pauseCalls(waitNs) && waitNs > 0, nowNs);
     }
 
     /**
      * Pauses the leader's calls to other systems for one transfer. Returns whether to wait for those that run, which a
      * leader that should hand over anyway does not.
      */
-    boolean pauseCalls() {
-        return services.host()
-                        .leaderCalls()
-                        .get()
-                        .pause(replica.groupId(), replica.electionTimeoutNs() + CALL_PAUSE_MARGIN_NS)
-                && !replica.lag.cannotServe()
+    boolean pauseCalls(long waitNs) {
+        boolean mayWait = !replica.lag.cannotServe()
                 && !replica.handle().isDamaged()
                 && !replica.isStateDiskFull()
                 && !services.peers().isSlow(services.host().hostId());
+        long forNs = replica.electionTimeoutNs() + CALL_PAUSE_MARGIN_NS;
+        return services.host().leaderCalls().get().pause(replica.groupId(), forNs, mayWait ? waitNs : 0) && mayWait;
     }
 
     private void start(Cause why, Function<List<String>, String> chooser, BooleanSupplier mustWait, long nowNs) {

@@ -1,5 +1,6 @@
 package io.flotilla.replica;
 
+import java.util.function.Predicate;
 import io.flotilla.request.ReadRequest;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,9 +44,13 @@ final class IndexedReads {
 
     /** Moves the reads whose deadline has passed to {@code late}. */
     void expire(long nowNs, List<ReadRequest> late) {
-        int before = late.size();
-        byIndex.values().forEach(reads -> reads.removeIf(read -> read.deadlineNs() - nowNs <= 0 && late.add(read)));
+        takeIf(read -> read.deadlineNs() - nowNs <= 0, late);
+    }
+
+    void takeIf(Predicate<ReadRequest> condition, List<ReadRequest> into) {
+        int before = into.size();
+        byIndex.values().forEach(reads -> reads.removeIf(read -> condition.test(read) && into.add(read)));
         byIndex.values().removeIf(List::isEmpty);
-        count -= late.size() - before;
+        count -= into.size() - before;
     }
 }

@@ -1,5 +1,6 @@
 package io.flotilla.replica;
 
+import java.util.stream.Stream;
 import io.flotilla.FlotillaException;
 import io.flotilla.request.HeldWakes;
 import io.flotilla.request.ReadRequest;
@@ -124,7 +125,7 @@ public final class LookupTask implements GroupWork {
         try {
             answer = read.query() == ReadRequest.BARRIER
                     ? null
-                    : handle.machine().lookup(read.query());
+                    : handle.machine().lookup(read.query(), () -> read.isDone() || handle.machine().isStopping());
         } catch (Throwable e) { // an exception in user code fails the read, not the thread
             failure = handle.lookupFailure(e);
         }
@@ -155,6 +156,20 @@ public final class LookupTask implements GroupWork {
     /** Whether all reads were served, or moved to another task. */
     boolean isDone() {
         return detached ? reads.stream().allMatch(ReadRequest::isDone) : done;
+    }
+
+    /** The incomplete reads whose lookup has not begun. Thread safe. */
+    public Stream<ReadRequest> waitingReads() {
+        return reads.stream().skip(next.get()).filter(read -> !read.isDone());
+    }
+
+    /** Ends a task that no thread has taken, if its remaining reads have ended. Returns whether it did. Thread safe. */
+    public boolean skipIfUnwanted() {
+        boolean unwanted = waitingReads().findAny().isEmpty();
+        if (unwanted) {
+            done = true;
+        }
+        return unwanted;
     }
 
     /** Collects the incomplete reads whose deadline has passed. */

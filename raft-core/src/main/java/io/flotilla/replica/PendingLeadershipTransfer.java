@@ -78,7 +78,7 @@ final class PendingLeadershipTransfer {
                 && !request.isUrgent()
                 && services.host().leaderCalls().get().hasLongCalls(replica.groupId())) {
             if (awaitsCalls) {
-                var unused = services.host().leaderCalls().get().pause(replica.groupId(), 0); // ends the pause
+                var unused = services.host().leaderCalls().get().pause(replica.groupId(), 0, 0); // ends the pause
             }
             fail(new FlotillaException.Busy(replica.key() + " keeps its leadership, because its calls take long"));
             return false;
@@ -103,7 +103,8 @@ final class PendingLeadershipTransfer {
     }
 
     private boolean mustAwaitCalls() {
-        if (!replica.handOver().pauseCalls() || request.isUrgent()) {
+        long waitNs = request.isOptional() ? Long.MAX_VALUE : awaitCallsUntilNs - services.nowNs();
+ if (!replica.handOver().pauseCalls(request.isUrgent() ? 0 : waitNs) || request.isUrgent()) {
             return false;
         } else if (services.nowNs() - awaitCallsUntilNs < 0) {
             return true;

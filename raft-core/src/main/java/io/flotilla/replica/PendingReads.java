@@ -1,5 +1,6 @@
 package io.flotilla.replica;
 
+import java.util.function.Predicate;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.request.Request;
 import java.util.ArrayDeque;
@@ -169,10 +170,14 @@ final class PendingReads {
 
     /** Moves the reads whose deadline has passed to {@code into}. */
     void expire(long nowNs, List<ReadRequest> into) {
-        expire(unissued, nowNs, into);
+        takeIf(read -> read.deadlineNs() - nowNs <= 0, into);
+    }
+
+    void takeIf(Predicate<ReadRequest> condition, List<ReadRequest> into) {
+        takeIf(unissued, condition, into);
         for (Iterator<Batch> all = issued.iterator(); all.hasNext(); ) {
             Batch batch = all.next();
-            expire(batch.reads, nowNs, into);
+            takeIf(batch.reads, condition, into);
             if (batch.reads.isEmpty()) {
                 all.remove();
             }
@@ -190,14 +195,14 @@ final class PendingReads {
         return all;
     }
 
-    private void expire(List<ReadRequest> reads, long nowNs, List<ReadRequest> into) {
+    private void takeIf(List<ReadRequest> reads, Predicate<ReadRequest> condition, List<ReadRequest> into) {
         reads.removeIf(read -> {
-            boolean late = read.deadlineNs() - nowNs <= 0;
-            if (late) {
+            boolean taken = condition.test(read);
+            if (taken) {
                 count--;
                 into.add(read);
             }
-            return late;
+            return taken;
         });
     }
 }

@@ -1,5 +1,6 @@
 package io.flotilla.replica;
 
+import java.util.stream.Stream;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.model.EntryKind;
@@ -233,8 +234,10 @@ final class PendingRequests {
             return;
         }
         if (handle.isWitness()) {
-            services.fail(read, new FlotillaException.WitnessReplica(key.groupId()));
-        } else if (read.index() >= 0) {
+ services.fail(read, new FlotillaException.WitnessReplica(key.groupId()));
+ } else if (read.needsLeader() && raft.role() != RoleKind.LEADER) {
+ services.fail(read, new FlotillaException.NoLeader(key.groupId()));
+ } else if (read.index() >= 0) {
             indexedReads.add(read.index(), read);
         } else if (read.index() == ReadRequest.LEASE && raft.usesLeases() && raft.useLease(services.clockNs())) {
             indexedReads.add(raft.commitIndex(), read);
@@ -563,11 +566,22 @@ final class PendingRequests {
     /**
      * Called when the replica has stepped down. After a transfer the new leader has all appended entries, so their
      * callers keep waiting and are answered when this replica applies them. Proposals whose entries are overwritten
-     * anyway fail in {@link #onUpdate}.
+     * anyway fail in {@link #onUpdate}. A query that has begun has its read index, so its answer stays linearizable.
+     * The others go to the next leader, because this state machine may be stuck.
      */
     void onLeadershipLost(boolean transferred) {
         if (!transferred) {
             failAllAppended(leadershipLost());
+        }
+        List<ReadRequest> queries = new ArrayList<>(0);
+        reads.takeIf(ReadRequest::needsLeader, queries);
+ indexedReads.takeIf(ReadRequest::needsLeader, queries);
+        Stream.concat(feed.lookups(), lookups.stream())
+                .flatMap(LookupTask::waitingReads)
+                .filter(ReadRequest::needsLeader)
+                .forEach(queries::add);
+        if (!queries.isEmpty()) {
+            failReads(queries, new FlotillaException.NoLeader(key.groupId()));
         }
     }
 

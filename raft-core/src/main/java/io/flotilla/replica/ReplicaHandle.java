@@ -1,5 +1,6 @@
 package io.flotilla.replica;
 
+import io.flotilla.statemachine.StoppedException;
 import io.flotilla.CommandFailure;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
@@ -262,8 +263,8 @@ public final class ReplicaHandle {
                     key() + " serves no reads, because its state machine has failed; read on another host",
                     cause);
         }
-        return machine.isClosed()
-                ? new FlotillaException.Unavailable(
+        return machine.isClosed() || (machine.isStopping() && cause instanceof StoppedException)
+ ? new FlotillaException.Unavailable(
                         Outcome.NOT_APPLIED, key() + " the state machine is closed: " + statusText(), cause)
                 : new FlotillaException.LookupFailed(cause);
     }

@@ -6,16 +6,17 @@ package io.flotilla.request;
  */
 @FunctionalInterface
 public interface LeaderCalls {
-    LeaderCalls NONE = (groupId, forNs) -> false;
+    LeaderCalls NONE = (groupId, forNs, waitNs) -> false;
 
     /**
      * Starts no further call for the group until {@code forNs} have passed, or its leadership ends. The pause expires
      * by itself, so a transfer that is given up needs no cleanup; 0 ends it now. Called repeatedly on a step worker,
-     * and must not block.
+     * and must not block. While long calls run, calls of other types may go on until shortly before the transfer.
      *
+     * @param waitNs how much longer the transfer will wait at most
      * @return whether the transfer should wait. It must become false within a bounded time
      */
-    boolean pause(long groupId, long forNs);
+    boolean pause(long groupId, long forNs, long waitNs);
 
     /** Whether the group has calls that take too long to pause it only for the balance of leaders. Must not block. */
     default boolean hasLongCalls(long groupId) {

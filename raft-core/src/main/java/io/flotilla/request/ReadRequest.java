@@ -14,6 +14,7 @@ public final class ReadRequest extends TimedRequest<@Nullable Object> {
 
     private final Object query;
     private final long index;
+    private boolean needsLeader;
 
     public ReadRequest(long groupId, Object query, long timeoutNs) {
         this(groupId, query, READ_INDEX, timeoutNs);
@@ -23,6 +24,16 @@ public final class ReadRequest extends TimedRequest<@Nullable Object> {
         super(groupId, timeoutNs);
         this.index = index;
         this.query = query;
+    }
+
+    /** Makes the read fail, so that its caller repeats it, if the replica stops leading before the lookup begins. */
+    public void requireLeader() {
+        needsLeader = true;
+    }
+
+    /** See {@link #requireLeader}. */
+    public boolean needsLeader() {
+        return needsLeader;
     }
 
     public Object query() {

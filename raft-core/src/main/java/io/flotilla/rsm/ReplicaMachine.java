@@ -1,5 +1,7 @@
 package io.flotilla.rsm;
 
+import io.flotilla.statemachine.StoppedException;
+import io.flotilla.statemachine.StopSignal;
 import io.flotilla.FlotillaException;
 import io.flotilla.ProposalResult;
 import io.flotilla.codec.StoredRecord;
@@ -558,8 +560,18 @@ public final class ReplicaMachine {
         return commands == null ? 0 : commands.cursorIndex();
     }
 
-    /** Answers a query from the present state. */
+    /** Answers a query from the present state, and never asks the state machine to end early. */
     public @Nullable Object lookup(Object query) throws Exception {
+        return lookup(query, LookupHold.NEVER);
+    }
+
+    /**
+     * Answers a query from the present state.
+     *
+     * @param unwanted tells whether nobody waits for the answer
+     * @throws StoppedException if the state machine has seen that signal, so that its answer may be partial
+     */
+    public @Nullable Object lookup(Object query, StopSignal unwanted) throws Exception {
         if (APPLIED_INDEX_QUERY.equals(query)) {
             return appliedIndex;
         }
@@ -567,11 +579,15 @@ public final class ReplicaMachine {
             throw new IllegalStateException("the state machine has failed in an update");
         }
         users.incrementAndGet();
-        LookupHold hold = LookupHold.enter(this::releaseReference);
+        LookupStop stop = new LookupStop(unwanted);
+        LookupHold hold = LookupHold.enter(this::releaseReference, stop);
         try {
-            return machine.lookup(query);
+            Object answer = machine.lookup(query);
+            stop.throwIfSeen();
+            return answer;
         } catch (Exception e) {
             damage.onFailure(e);
+            stop.throwIfSeen();
             throw hold.isReleased() ? new IllegalStateException("the query ran too long, and lost its snapshot", e) : e;
         } finally {
             hold.leave();

@@ -20,7 +20,10 @@ public interface ConcurrentStateMachine<C> extends AutoCloseable {
     /** Applies committed commands in order, giving each its result. */
     void update(CommandBatch batch) throws Exception;
 
-    /** Answers a query; thread safe. */
+    /**
+     * Answers a query; thread safe.
+     * {@link StopSignal#ofLookup} tells a long lookup when nobody waits for it.
+     */
     @Nullable
     Object lookup(Object query) throws Exception;
 

@@ -84,7 +84,10 @@ public interface DirectoryStateMachine extends AutoCloseable {
     /** Applies committed commands in order, giving each its result. Need not be durable when it returns. */
     void update(CommandBatch batch) throws Exception;
 
-    /** Answers a query. Must be thread safe. An exception fails only this read. */
+    /**
+     * Answers a query. Must be thread safe. An exception fails only this read.
+     * {@link StopSignal#ofLookup} tells a long lookup when nobody waits for it.
+     */
     @Nullable
     Object lookup(Object query) throws Exception;
 

@@ -36,7 +36,10 @@ public interface OnDiskStateMachine<C> extends AutoCloseable {
     /** Applies committed commands in order, giving each its result. Need not be durable when it returns. */
     void update(CommandBatch batch) throws Exception;
 
-    /** Answers a query. Must be thread safe, and must throw if it runs during or after {@link #close}. */
+    /**
+     * Answers a query. Must be thread safe, and must throw if it runs during or after {@link #close}.
+     * {@link StopSignal#ofLookup} tells a long lookup when nobody waits for it.
+     */
     @Nullable
     Object lookup(Object query) throws Exception;
 

@@ -25,7 +25,10 @@ public interface StateMachine extends AutoCloseable {
     /** Applies one committed command. Do not retain {@code command} or its buffer. */
     Result update(Command command) throws Exception;
 
-    /** Answers a query without changing the state. An exception fails only this read. */
+    /**
+     * Answers a query without changing the state. An exception fails only this read.
+     * {@link StopSignal#ofLookup} tells a long lookup when nobody waits for it.
+     */
     @Nullable
     Object lookup(Object query) throws Exception;
 

@@ -66,7 +66,8 @@ public interface EventHandlers extends EventSink {
         /**
          * Sets how many handlers run at once on a server; the default is 64. Each has a thread, and up to 512 KiB of
          * events. Several types of event take turns, and each leaves an eighth of this number, rounded down, to the
-         * others. A call that has timed out counts against its type until it returns.
+         * others. A type without a running call may always start one. A call that has timed out no longer counts, but
+         * a type starts no call while four times this number of its calls run.
          *
          * @throws FlotillaException.InvalidRequest unless it is 1 to {@value #MAX_CONCURRENCY}
          */

@@ -1,5 +1,7 @@
 package io.flotilla.shards;
 
+import java.util.TreeMap;
+import java.util.Map;
 import static io.flotilla.shards.BlockingCalls.FOREVER;
 import static io.flotilla.shards.Providers.charge;
 import static io.flotilla.shards.Providers.mail;
@@ -72,6 +74,29 @@ class EventHandOverTest extends ShardFaults {
         assertThat(leader()).isNotEqualTo(old);
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void otherTypesPauseOnlyForTheLastMoment(Change change) {
+        EntityClient<Job> jobs = start(4);
+        String old = leader();
+        IntStream.range(0, 12).forEach(i -> cluster.await(jobs.call("mail" + i, mail(FOREVER))));
+        cluster.stage.runFor(100);
+
+        CompletableFuture<?> changed = begin(change, TIMEOUT);
+        Map<Integer, Long> sentMs = new TreeMap<>();
+        for (int number = 1; !changed.isDone(); number++) {
+            cluster.await(jobs.call("c" + number, charge(number, 300)));
+            sentMs.put(number, cluster.stage.nowMs());
+            cluster.stage.runFor(100);
+        }
+        cluster.stage.runFor(3_000);
+
+        assertThat(leader()).isNotEqualTo(old);
+        assertThat(sentMs).hasSizeGreaterThan(50).allSatisfy((number, ms) ->
+                assertThat(providers.chargedMs.get(number)).isLessThan(ms + 2_000));
+        assertThat(providers.doubled).isEmpty();
+    }
+
     @Test
     void laterRoundOfADrainKeepsTheLimitOfTheFirst() {
         cluster.await(start(1).call("a", charge(1, 8_000)));
@@ -88,12 +113,12 @@ class EventHandOverTest extends ShardFaults {
     void handlersResumeAfterAnUndrain() {
         EntityClient<Job> jobs = start(1);
         String old = leader();
-        cluster.await(jobs.call("a", mail(15_000)));
+        cluster.await(jobs.call("a", charge(1, 15_000)));
         cluster.stage.runFor(100);
         var unused = begin(Change.DRAIN, TIMEOUT);
-        cluster.await(jobs.call("b", charge(1, 0)));
-        cluster.stage.runFor(1_000);
-        assertThat(providers.chargedMs).isEmpty();
+        cluster.await(jobs.call("b", charge(2, 0)));
+        cluster.stage.runFor(2_000);
+        assertThat(providers.chargedMs).containsOnlyKeys(1);
 
         host(old).undrain();
         cluster.stage.runFor(5_000);

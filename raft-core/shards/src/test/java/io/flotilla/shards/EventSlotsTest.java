@@ -34,36 +34,52 @@ class EventSlotsTest extends ShardFaults {
                     .contains("the events job/Mail of 544 keys wait for a slot: 56 of their calls run")
                     .doesNotContain("job/Charge");
 
-            cluster.stage.runFor(60_000);
+            cluster.stage.runFor(180_000);
             assertChargedAtOnce(providers, jobs, 2);
-            assertThat(providers.runningMails()).isEqualTo(56);
-            assertThat(providers.warnings()).contains("56 of those have timed out");
+            assertThat(providers.runningMails()).isEqualTo(256);
+            assertThat(providers.warnings()).contains("256 of those have timed out");
         }
     }
 
     @Test
-    void callThatHasTimedOutCountsAgainstItsTypeUntilItReturns() {
+    void callsThatHaveTimedOutHaveALargerLimitUntilTheyReturn() {
         try (Providers providers = new Providers(cluster, 2)) {
             EntityClient<Job> jobs = providers.start(1);
-            emit(jobs, "mail", 4, mail(10_000));
-            cluster.stage.runFor(5_000);
-            assertChargedAtOnce(providers, jobs, 1);
-            assertThat(providers.calls).hasSize(3);
+            emit(jobs, "mail", 12, mail(20_000));
 
-            cluster.stage.runFor(6_000);
-            assertThat(providers.calls).hasSize(5);
+            cluster.stage.runFor(15_000);
+            assertChargedAtOnce(providers, jobs, 1);
+            assertThat(providers.calls).hasSize(9);
+
+            cluster.stage.runFor(5_500);
+            assertThat(providers.calls).hasSize(11);
         }
     }
 
     @Test
-    void typesTakeTurnsForASingleSlot() {
+    void callsThatNeverReturnLeaveTheSlotsToLaterOnes() {
+        try (Providers providers = new Providers(cluster, 8)) {
+            EntityClient<Job> jobs = providers.start(1);
+            IntStream.rangeClosed(1, 8).forEach(i -> cluster.await(jobs.call("hit" + i, charge(i, FOREVER))));
+            cluster.stage.runFor(60_000);
+
+            cluster.await(jobs.call("later", charge(9, 0)));
+            cluster.stage.runFor(200);
+
+            assertThat(cluster.await(jobs.query("later", new Job.Get()))).containsExactly(9);
+        }
+    }
+
+    @Test
+    void typeWithoutASlotMayAlwaysStartOneCall() {
         try (Providers providers = new Providers(cluster, 1)) {
             EntityClient<Job> jobs = providers.start(1);
-            emit(jobs, "mail", 20, mail(500));
+            emit(jobs, "mail", 20, mail(1_500));
             IntStream.rangeClosed(1, 3).forEach(i -> cluster.await(jobs.call("c" + i, charge(i, 500))));
-            cluster.stage.runFor(3_200);
 
-            assertThat(providers.calls).extracting(Providers.Call::number).startsWith(0, 1, 0, 2, 0, 3);
+            cluster.stage.runFor(800);
+
+            assertThat(providers.calls).extracting(Providers.Call::number).containsExactly(0, 1, 2);
         }
     }
 
@@ -87,8 +103,9 @@ class EventSlotsTest extends ShardFaults {
     void idGoesOnOnceItsEventThatWaitsForASlotIsSkipped() {
         try (Providers providers = new Providers(cluster, 1)) {
             EntityClient<Job> jobs = providers.start(1);
-            cluster.await(jobs.call("hung", mail(FOREVER)));
-            cluster.await(jobs.call("a", new Job.Emit(List.of(0, 1), List.of(0L, 0L))));
+            emit(jobs, "hung", 4, mail(FOREVER));
+ cluster.stage.runFor(10_000);
+ cluster.await(jobs.call("a", new Job.Emit(List.of(0, 1), List.of(0L, 0L))));
             cluster.stage.runFor(20_000);
             assertThat(providers.chargedMs).isEmpty();
 
@@ -109,10 +126,11 @@ class EventSlotsTest extends ShardFaults {
         cluster.adjust = builder ->
                 builder.undeliverableEvents(Duration.ofSeconds(5), (event, failure) -> failures.add(failure));
         try (Providers providers = new Providers(cluster, 1)) {
-            cluster.await(providers.start(1).call("hung", mail(FOREVER)));
-            cluster.stage.runFor(20_000);
+            emit(providers.start(1), "hung", 4, mail(FOREVER));
 
-            assertThat(failures).singleElement().isInstanceOf(TimeoutException.class);
+ cluster.stage.runFor(40_000);
+
+ assertThat(failures).hasSize(4).hasOnlyElementsOfType(TimeoutException.class);
         }
     }
 

@@ -144,13 +144,13 @@ final class ProviderRun extends ShardFaults {
             host(id).undrain();
         }
         reached.merge(change, 1, Integer::sum);
-        cluster.stage.runFor(boundMs());
+        cluster.stage.runFor(2 * sinkTimeoutMs + 3_000);
         checkDelays();
     }
 
-    /** A charge can wait for the hand-over of its group, and for the balancer's move back. */
-    private long boundMs() {
-        return 2 * sinkTimeoutMs + 3_000;
+    /** A charge can wait for the last moment of its group's hand-over, and for that of the balancer's move back. */
+    private static long boundMs() {
+        return 5_000;
     }
 
     private void checkDelays() {

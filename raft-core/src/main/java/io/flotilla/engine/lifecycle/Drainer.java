@@ -233,8 +233,8 @@ public final class Drainer {
 
     /** Returns whether the drain has to wait for this leader. */
     private boolean transfer(Replica leader) {
-        boolean mayWait = waiters.isEmpty() || timers.nowNs() - awaitCallsUntilNs < 0;
-        groups.runGuarded(leader, (replica, nowNs) -> replica.handOver().drain(counts::assign, mayWait, nowNs));
+        long waitNs = waiters.isEmpty() ? Long.MAX_VALUE : awaitCallsUntilNs - timers.nowNs();
+        groups.runGuarded(leader, (replica, nowNs) -> replica.handOver().drain(counts::assign, waitNs, nowNs));
         if (leader.raft().isTransferring()) {
             groups.touch(leader);
             return true;

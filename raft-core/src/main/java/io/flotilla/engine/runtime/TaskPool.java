@@ -1,5 +1,7 @@
 package io.flotilla.engine.runtime;
 
+import org.slf4j.event.Level;
+import java.util.function.Predicate;
 import io.flotilla.FlotillaException;
 import io.flotilla.config.Limits;
 import io.flotilla.replica.GroupWork;
@@ -35,6 +37,7 @@ import org.slf4j.LoggerFactory;
  * <p>{@link #checkForStuckTasks} detects a task that hangs, reports its owner as STUCK, and starts a replacement
  * thread, up to a limit. A replaced thread exits when its task returns. {@link #replaceBlockedThreads} does so much
  * sooner if other tasks are waiting, and {@link #replaceSlowThreads} for saves and restores that do not load the disk.
+ * {@link SlowReplicas} limits the threads of replicas whose tasks block.
  * A {@linkplain TaskThread#tryDetach detached} thread leaves the pool at once, and its caller limits their number.
  */
 public final class TaskPool {
@@ -53,8 +56,8 @@ public final class TaskPool {
 
     private static final int MAX_SLOW_DOUBLINGS = 6;
 
-    /** A group has at most one save or restore, so this many groups can hang in them before others must wait. */
-    private static final int MAX_REPLACED_SNAPSHOT_THREADS = 256;
+    /** The limit for pools that run the tasks of replicas: about this many can hang before others must wait. */
+    private static final int MAX_REPLACED_FOR_REPLICAS = 256;
 
     private final String role;
     /** The name used to report a stuck task that belongs to no replica, or a save or restore. */
@@ -74,10 +77,14 @@ public final class TaskPool {
     /** The number of threads that were started to replace stuck threads. */
     private volatile int replaced;
 
-    /** While any thread is blocked, the lookups of one replica may hold this many threads. Its further lookups wait. */
-    private final int threadsPerReplica;
-    /** The lookups that wait for an earlier one of their replica. Guarded by this pool's lock. */
-    private final Map<ReplicaHandle, ArrayDeque<Runnable>> deferred = new LinkedHashMap<>();
+    /** Guarded by this pool's lock. */
+    private final SlowReplicas slow;
+
+    /**
+     * How many further tasks of replicas get a thread of their own at once if others wait. Tasks that block come in
+     * bursts, and each would otherwise delay the queue again. Written under this pool's lock.
+     */
+    private volatile int earlyReplacements;
 
     /** Detached threads that have returned, and may have costly thread-locals. Guarded by this pool's lock. */
     private final ArrayDeque<ApplyWorker> spares = new ArrayDeque<>(0);
@@ -103,7 +110,12 @@ public final class TaskPool {
      * A pool for tasks with a {@link MeteredWork#meter}. {@code taskName} says what they do, as in "saving a snapshot".
      */
     public static TaskPool forSnapshots(String role, int count, Clock clock, String taskName) {
-        return new TaskPool(role, count, SNAPSHOT_STUCK_NS, clock, taskName, MAX_REPLACED_SNAPSHOT_THREADS, false);
+        return new TaskPool(role, count, SNAPSHOT_STUCK_NS, clock, taskName, MAX_REPLACED_FOR_REPLICAS, false);
+    }
+
+    /** A pool for updates or lookups. */
+    static TaskPool forReplicas(String role, int count, long stuckNs, Clock clock) {
+        return new TaskPool(role, count, stuckNs, clock, "a caller's callback", MAX_REPLACED_FOR_REPLICAS, false);
     }
 
     /** A pool for rare, slow work. Its threads start with the first task, and {@link #stop} drops queued tasks. */
@@ -120,8 +132,9 @@ public final class TaskPool {
         this.taskName = taskName;
         this.stuckNs = stuckNs;
         this.clock = clock;
-        threadsPerReplica = Math.min(Math.max(2, count), Limits.MAX_REPLACED_THREADS / 2);
-        workers = new ApplyWorker[count];
+        
+        slow = new SlowReplicas(count);
+ workers = new ApplyWorker[count];
         for (int i = 0; i < count; i++) {
             workers[i] = new ApplyWorker(started++);
         }
@@ -258,6 +271,9 @@ public final class TaskPool {
 
     /** Looks for tasks that have made no progress for too long. Called periodically by step workers. */
     public synchronized void checkForStuckTasks(long nowNs) {
+        if (slow.expire(nowNs)) {
+ wakeOne();
+ }
         for (ApplyWorker worker : workers) {
             worker.checkForStuckTasks(nowNs);
         }
@@ -265,15 +281,19 @@ public final class TaskPool {
 
     /** Replaces the threads whose task keeps other tasks waiting. Called by step workers, several times a second. */
     public synchronized void replaceBlockedThreads(long nowNs) {
+        int before = replaced;
         for (ApplyWorker worker : workers) {
             worker.observe(nowNs);
-            if (worker.seen != null
-                    && nowNs - worker.blocksSinceNs >= BLOCKED_NS
-                    && idle.get() == 0
-                    && !queue.isEmpty()) {
-                worker.retire();
+            if (worker.seen != null && nowNs - worker.blocksSinceNs >= BLOCKED_NS) {
+                if (worker.seen instanceof GroupWork work) {
+                    slow.onBlocked(work.handle(), nowNs);
+                }
+                if (idle.get() == 0 && (!queue.isEmpty() || slow.hasWaiting())) {
+                    worker.retire();
+                }
             }
         }
+        earlyReplacements = replaced > before ? 2 * replaced : Math.min(earlyReplacements, 2 * replaced);
     }
 
     /**
@@ -347,55 +367,28 @@ public final class TaskPool {
         return text;
     }
 
-    /** Sets a lookup aside if its replica already blocks its share of the threads. Returns whether it did. */
-    private boolean tryDefer(LookupTask lookup) {
-        synchronized (this) {
-            int held = 0;
-            for (ApplyWorker worker : workers) {
-                if (worker.current instanceof LookupTask other && other.handle() == lookup.handle()) {
-                    held++;
-                }
-            }
-            if (held < threadsPerReplica || replaced == 0 || stopped) {
-                return false;
-            }
-            ArrayDeque<Runnable> waiting = deferred.computeIfAbsent(lookup.handle(), handle -> new ArrayDeque<>());
-            if (waiting.size() < QUEUE_CAPACITY) {
-                return waiting.add(lookup);
+    /** The replica of each running task that has one. Requires this pool's lock. */
+    private List<ReplicaHandle> runningReplicas(Predicate<ApplyWorker> filter) {
+        List<ReplicaHandle> running = new ArrayList<>();
+        for (ApplyWorker worker : workers) {
+            if (worker.current instanceof GroupWork work && filter.test(worker)) {
+                running.add(work.handle());
             }
         }
-        lookup.abandon(tooManyLookups());
-        return true;
+        return running;
     }
 
-    private synchronized List<Runnable> takeDeferred() {
-        List<Runnable> all =
-                deferred.values().stream().flatMap(ArrayDeque::stream).toList();
-        deferred.clear();
-        return all;
+    private synchronized List<GroupWork> takeDeferred() {
+        return slow.takeAll();
     }
 
-    private synchronized List<Runnable> takeNextDeferred(ReplicaHandle handle) {
-        ArrayDeque<Runnable> waiting = deferred.get(handle);
-        if (waiting == null) {
-            return List.of();
-        }
-        if (waiting.size() == 1) {
-            deferred.remove(handle);
-        }
-        return List.of(waiting.remove());
-    }
-
-    private void resubmit(List<Runnable> lookups) {
-        for (Runnable lookup : lookups) {
-            if (!offer(lookup)) {
-                abandon(lookup, tooManyLookups());
-            }
-        }
-    }
-
-    private static FlotillaException tooManyLookups() {
-        return new FlotillaException.Busy("too many reads wait for slow lookups of the state machine; back off");
+    /** Names the groups whose slow tasks keep those of other slow groups waiting. Thread safe. */
+    synchronized List<String> describeSlowGroups() {
+        List<Long> groups = slow.fillingGroups(runningReplicas(any -> true));
+        return groups.isEmpty()
+                ? List.of()
+                : List.of("slow calls of groups " + groups + " hold all " + slow.maxThreads + " " + role
+                        + " threads that slow groups may use, so further calls of slow groups wait; shorten those calls");
     }
 
     /** The number of queued tasks. Thread safe. */
@@ -482,6 +475,8 @@ public final class TaskPool {
         private volatile @Nullable Runnable current;
         /** Describes the running task if it is stuck. */
         private volatile @Nullable String stuck;
+ /** Whether that task keeps its owner from other work. Guarded by the pool's lock. */
+ private boolean stopsItsOwner;
         /** Whether a replacement thread was started. If so, this thread exits when its task returns. */
         private volatile boolean retired;
         /** Whether the thread has ended with an exception. Guarded by the pool's lock. */
@@ -523,8 +518,7 @@ public final class TaskPool {
             if (retired) {
                 setIdle(false);
                 boolean stays = leaveOrBecomeSpare();
-                resubmit(takeDeferred());
-                wakeOne(); // this thread may have been woken for a task
+ wakeOne(); // this thread may have been woken for a task, or a slow replica may wait for it
                 if (!stays) {
                     stop(0);
                 }
@@ -559,32 +553,45 @@ public final class TaskPool {
         private int poll() {
             int done = 0;
             while (done < TASKS_PER_ITERATION && !retired) {
-                Runnable work = queue.poll();
-                if (work == null) {
-                    break;
+                Runnable work = slow.isEmpty() ? queue.poll() : takeBesideSlowReplicas();
+ if (work == null) {
+ break;
                 }
                 setIdle(false);
-                if (!queue.isEmpty()) {
+                current = work;
+                if (!queue.isEmpty() || slow.hasWaiting()) {
                     wakeOne(); // this task may hang, and the next need not wait for it
                 }
-                if (replaced > 0 && work instanceof LookupTask lookup && tryDefer(lookup)) {
-                    done++;
-                    continue;
+                if (earlyReplacements > 0 && work instanceof GroupWork && idle.get() == 0 && !queue.isEmpty()) {
+                    retireEarly();
                 }
-                current = work;
                 work.run();
                 // An interrupt flag set by user code must not reach another group's code.
                 Thread.interrupted();
                 current = null;
-                if (replaced > 0 && work instanceof LookupTask lookup) {
-                    resubmit(takeNextDeferred(lookup.handle()));
-                }
+                
                 if (stuck != null) {
                     publishReturn(work);
                 }
                 done++;
             }
             return done;
+        }
+
+        /** Sets {@link #current} under the lock, so that no other thread exceeds a limit meanwhile. */
+        private @Nullable Runnable takeBesideSlowReplicas() {
+            synchronized (TaskPool.this) {
+                Runnable work = stopped ? queue.poll() : slow.next(queue::poll, () -> runningReplicas(any -> true));
+                current = work;
+                return work;
+            }
+        }
+
+        private void retireEarly() {
+            synchronized (TaskPool.this) {
+                earlyReplacements = Math.max(0, earlyReplacements - 1);
+                retire();
+            }
         }
 
         @Override
@@ -600,7 +607,6 @@ public final class TaskPool {
             if (work.detach()) {
                 var unused = offer(work); // if the queue is full, the step worker moves the remaining reads
             }
-            resubmit(takeDeferred());
             return machine::isStopping;
         }
 
@@ -676,24 +682,29 @@ public final class TaskPool {
 
         private void checkForStuckTasks(long nowNs) {
             Runnable now = observe(nowNs);
-            if (now == null || stuck != null || nowNs - seenNs < stuckNs) {
+            if (now == null || stopsItsOwner || nowNs - seenNs < stuckNs) {
+                return;
+            }
+            // Other calls can pass a lookup, unless such lookups hold all threads of their replica.
+            stopsItsOwner = !(now instanceof LookupTask lookup)
+                    || slow.waitsFor(lookup.handle(), runningReplicas(other -> other.stuck != null));
+            if (stuck != null && !stopsItsOwner) {
                 return;
             }
             String whose = now instanceof GroupWork work
-                    ? "the state machine of " + work.handle().key()
+                    ? (stopsItsOwner ? "the state machine of " : "a lookup of ") + work.handle().key()
                     : taskName;
-            String text = "STUCK: " + whose + " has not returned for " + (nowNs - seenNs) / 1_000_000 + " ms (thread "
+            String text = (stopsItsOwner ? "STUCK: " : "") + whose + " has not returned for " + (nowNs - seenNs) / 1_000_000 + " ms (thread "
                     + roleName() + ")";
             stuck = text;
-            if (now instanceof GroupWork work) {
+            if (stopsItsOwner && now instanceof GroupWork work) {
                 work.handle().publishStuck(text);
             }
             retire();
             if (retired && now instanceof GroupWork work) {
                 work.releaseThread();
             }
-            LOG.error(
-                    "{}; {}",
+            LOG.atLevel(stopsItsOwner ? Level.ERROR : Level.WARN).log("{}; {}",
                     text,
                     retired ? "started a replacement thread" : "the limit of replacement threads is reached");
             if (current != now) {
@@ -707,9 +718,10 @@ public final class TaskPool {
                 if (stuck != null) {
                     LOG.info("the stuck call has returned: {}", stuck);
                     stuck = null;
-                    if (work instanceof GroupWork ofGroup) {
-                        ofGroup.handle().publishStuck(null);
-                    }
+ if (stopsItsOwner && work instanceof GroupWork ofGroup) {
+ ofGroup.handle().publishStuck(null);
+ }
+ stopsItsOwner = false;
                 }
             }
         }

@@ -1,5 +1,9 @@
 package io.flotilla.host.client;
 
+import java.util.Objects;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.HostResponse;
@@ -315,22 +319,31 @@ final class ClientRouter implements ServerConnection.Events {
     }
 
     /**
-     * A server that answers keepalives may have lost its leadership, or forward to a leader that has. So the leader of
-     * a late read is looked up in each period, and the read moves only if that finds another. It returns to
-     * the leader that it has left only if another server confirms that leader.
+     * A server that answers keepalives may hang in its step worker, so it gets a leader lookup for its late reads in
+     * each period. A read moves only if that server does not answer, and another one leads. A former leader that works
+     * answers the reads that it has begun, and refuses the others.
      */
     private void watchLateReads(ServerConnection connection) {
         boolean looksUp = connection.agePeriod(BUSY_TICK_MS * 1_000_000);
+        Map<Route, List<RemoteCall>> checked = new LinkedHashMap<>();
         for (RemoteCall read : connection.lateReads()) {
-            Route route = read.route;
-            if (route != null
-                    && !route.lastLeader.equals(read.leader)
-                    && (route.isConfirmed || !route.lastLeader.equals(read.formerLeader))) {
+            Route route = Objects.requireNonNull(read.route);
+            read.unansweredLookups += looksUp ? 1 : 0;
+            if (read.unansweredLookups > 1 && !route.lastLeader.equals(read.leader)) {
                 abandon(read, "group " + read.groupId + " got another leader before the read was answered");
-            } else if (route != null && looksUp) {
-                routes.refresh(route);
+            } else if (looksUp) {
+                checked.computeIfAbsent(route, any -> new ArrayList<>()).add(read);
             }
         }
+        checked.forEach((route, reads) -> {
+            routes.refresh(route);
+            calls.ask(
+                    connection,
+                    ClientServices.LEADER,
+                    route.groupId,
+                    leader -> reads.forEach(read -> read.unansweredLookups = 0),
+                    cause -> {});
+        });
     }
 
     /** Fails the waiting calls of groups without progress, while those hold more than their share of the memory. */

@@ -223,10 +223,8 @@ final class LeaderRoutes {
 
     private void send(Route route, RemoteCall call, ServerConnection server, long nowNs) {
         call.generation = route.generation;
-        if (!call.leader.equals(route.lastLeader)) {
-            call.formerLeader = call.leader;
-            call.leader = route.lastLeader;
-        }
+        call.leader = route.lastLeader;
+        call.unansweredLookups = 0;
         call.leaderOnly = route.relay == null;
         route.sentBytes += call.weight();
         if (!call.isReadOnly()) {
@@ -306,7 +304,7 @@ final class LeaderRoutes {
         route.unknownAnswers = 0;
         route.leader = leader.hostId();
         route.lastLeader = leader.hostId();
-        route.isConfirmed = !leader.hostId().equals(namedBy.hostId());
+        
         route.relay = pool.usable(leader.hostId()) == null ? namedBy : null;
         route.foundNs = client.nowNs();
         pool.connect(leader);

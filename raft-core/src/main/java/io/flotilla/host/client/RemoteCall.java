@@ -47,10 +47,12 @@ final class RemoteCall {
     /** The value of {@link Route#generation} when the call got its connection. */
     int generation;
 
-    /** The leader for which it was last sent, and the one before that; empty for none. */
+    /** The leader for which it was last sent; empty for none. */
     String leader = "";
 
-    String formerLeader = "";
+    /** For a late read: the leader lookups in a row that its server has not answered. */
+    int unansweredLookups;
+
     /** Null while the call waits for a server. */
     @Nullable
     ServerConnection connection;

@@ -25,8 +25,7 @@ final class Route {
     /** The host that the last successful lookup has named. */
     String lastLeader = "";
 
-    /** Whether another server has named it. A leader names itself without asking a quorum, so it may be deposed. */
-    boolean isConfirmed;
+    
 
     /** The weight of the calls that have a connection. */
     long sentBytes;

@@ -79,9 +79,8 @@ public record HostStatus(
         return handle.isRemoved()
                 || isExtra(handle)
                 || (handle.status().isReady()
-                        && !handle.isStuck()
                         && !isCatchingUp(handle)
-                        && !(handle.serving() == ServingState.BEHIND && peersKeepUp(handle)));
+ && !(handle.serving() == ServingState.BEHIND && peersKeepUp(handle)));
     }
 
     /**

@@ -232,7 +232,7 @@ class UserCodeTest {
             CompletableFuture<ProposalResult> update = solo.host.propose(1, HANG, PATIENT);
             CompletableFuture<Object> lookup = solo.host.read(2, "hang", PATIENT);
             solo.awaitStatus("the state machine of [1:1]");
-            solo.awaitStatus("the state machine of [2:1]");
+            solo.awaitStatus("a lookup of [2:1]");
             CompletableFuture<?> first = solo.host.groups().stopReplica(1);
             CompletableFuture<?> second = solo.host.groups().stopReplica(2);
             await().atMost(SoloHost.TIMEOUT).until(() -> update.isDone() && lookup.isDone());

@@ -1,5 +1,7 @@
 package io.flotilla.fleet.requests;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import io.flotilla.statemachine.StopSignal;
 import static io.flotilla.fleet.Fleet.COMMAND;
 import static io.flotilla.fleet.Fleet.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -57,11 +59,17 @@ class SlowReadsTest {
     @EnumSource
     void slowQueryRunsOnce(Caller caller) {
         var reader = reader(caller);
-        leaderLookupMs = 9_000;
+        long term = fleet.host(1).leader(1).term();
+        leaderLookupMs = 25_000;
+        var read = reader.apply(LONG);
+        fleet.stage.runFor(20_000);
 
-        fleet.await(reader.apply(LONG));
-
+        assertThat(fleet.host(1).status()).contains("a lookup of [1:1] has not returned").doesNotContain("STUCK");
+        assertThat(fleet.host(1).health().ready()).isTrue();
+        fleet.write(2);
+        fleet.await(read);
         assertThat(lookups).containsExactly("h1");
+        assertThat(fleet.host(1).leader(1).term()).isEqualTo(term);
     }
 
     @ParameterizedTest
@@ -128,8 +136,9 @@ class SlowReadsTest {
         fleet.stage.partition(List.of("h1"), List.of("h2", "h3"));
 
         fleet.await(read);
-        assertThat(lookups).hasSize(2);
-    }
+        // A client asks the former leader for the leader, which that host no longer knows.
+ assertThat(lookups).hasSize(caller == Caller.CLIENT ? 2 : 1);
+ }
 
     /** A full inbox or send queue drops frames in the same way: the connection stays, and so does the leader. */
     @ParameterizedTest
@@ -183,16 +192,117 @@ class SlowReadsTest {
 
     @ParameterizedTest
     @EnumSource
-    void hungLookupIsRepeatedOnTheNextLeader(Caller caller) {
+    void queryThatHasBegunIsAnsweredByTheFormerLeader(Caller caller) {
         var reader = reader(caller);
-        leaderLookupMs = HOUR_MS;
+        leaderLookupMs = 25_000;
         var read = reader.apply(LONG);
         fleet.stage.runFor(7_000);
 
         fleet.await(fleet.host(1).transferLeadership(1, 3, Fleet.TIMEOUT));
+        fleet.until(read::isDone, 20_000);
 
-        assertAnsweredByAnotherHost(read);
+        assertThat(read).isCompleted();
+        assertThat(lookups).containsExactly("h1");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void queryBehindAHungOneMovesToTheNextLeader(Caller caller) {
+        use(StateMachineKind.IN_MEMORY);
+        var reader = reader(caller);
+        leaderLookupMs = HOUR_MS;
+        var hung = reader.apply(LONG);
+        fleet.stage.runFor(100);
+        var waiting = reader.apply(LONG);
+        fleet.stage.runFor(2_000);
+
+        fleet.await(fleet.host(1).transferLeadership(1, 3, Fleet.TIMEOUT));
+
+        assertAnsweredByAnotherHost(waiting);
+        assertThat(hung).isNotDone();
         assertThat(lookups).containsExactly("h1", "h3");
+    }
+
+    @Test
+    void lookupsThatBlockTheOtherReadsMakeTheirReplicaStuck() {
+        var reader = reader(Caller.CLIENT);
+        leaderLookupMs = HOUR_MS;
+        for (int i = 0; i < 4; i++) {
+            var unused = reader.apply(LONG);
+            fleet.stage.runFor(500);
+        }
+        fleet.stage.runFor(15_000);
+        assertThat(fleet.host(1).status()).doesNotContain("STUCK");
+
+        fleet.await(reader.apply(LONG));
+
+        assertThat(fleet.host(1).status()).contains("STUCK");
+        assertThat(lookups).hasSize(5).last().isNotEqualTo("h1");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void lookupLearnsThatItsDeadlineHasPassed(StateMachineKind kind) {
+        use(kind);
+        List<Long> endedMs = lookUpUntilStopped();
+        long startMs = fleet.stage.nowMs();
+
+        var read = fleet.host(4).query(1, QUERY, Duration.ofSeconds(3));
+        fleet.assertFails(read, FlotillaException.DeadlineExceeded.class, Outcome.NOT_APPLIED);
+        fleet.stage.runFor(100);
+
+        assertThat(endedMs).hasSize(1);
+        assertThat(endedMs.get(0) - startMs).isBetween(2_600L, 3_100L);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void answerOfALookupThatHasSeenItsReplicaStopIsDiscarded(StateMachineKind kind) {
+        use(kind);
+        List<Long> endedMs = lookUpUntilStopped();
+        var read = fleet.host(1).read(1, "count", LONG);
+        fleet.stage.runFor(1_000);
+
+        fleet.await(fleet.host(1).groups().stopReplica(1));
+
+        assertThat(endedMs).hasSize(1);
+        fleet.assertFails(read, FlotillaException.Unavailable.class, Outcome.NOT_APPLIED);
+    }
+
+    /** Returns the times at which the leader's lookups have seen their signal. They then answer. */
+    private List<Long> lookUpUntilStopped() {
+        List<Long> endedMs = new ArrayList<>();
+        fleet.disk("h1", 1).beforeLookup = () -> {
+            while (!StopSignal.ofLookup().isStopped()) {
+                fleet.stage.block("h1", 10);
+            }
+            endedMs.add(fleet.stage.nowMs());
+        };
+        return endedMs;
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void longCommandLeavesTheHostsReady(int voters) {
+        fleet.create(2, voters);
+        List<String> members = Fleet.HOSTS.subList(0, voters);
+        members.forEach(host -> fleet.disk(host, 2).duringNextUpdate(() -> fleet.stage.block(host, 45_000)));
+
+        var write = fleet.host(1).propose(2, COMMAND, LONG);
+
+        while (!write.isDone()) {
+            assertThat(members).allMatch(host -> fleet.stage.host(host).health().ready());
+            fleet.stage.runFor(200);
+        }
+        assertThat(write).isCompleted();
+    }
+
+    @Test
+    void replicaThatIsStuckAloneMakesItsHostUnready() {
+        fleet.disk("h2", 1).duringNextUpdate(() -> fleet.stage.block("h2", HOUR_MS));
+        fleet.write(1);
+
+        fleet.until(() -> !fleet.host(2).health().ready(), 15_000);
     }
 
     @ParameterizedTest
@@ -224,15 +334,15 @@ class SlowReadsTest {
     }
 
     @Test
-    void batchIsStuckOnlyWhileOneOfItsLookupsHangs() {
+    void batchIsReportedOnlyWhileOneOfItsLookupsHangs() {
         CompletableFuture<?> reads = burst(3_000);
         fleet.stage.runFor(100);
         leaderLookupMs = 14_000;
         fleet.stage.runFor(100);
         leaderLookupMs = 5;
 
-        fleet.until(() -> fleet.host(1).status().contains("STUCK"));
-        fleet.until(() -> !fleet.host(1).status().contains("STUCK"));
+        fleet.until(() -> fleet.host(1).status().contains("has not returned"));
+ fleet.until(() -> !fleet.host(1).status().contains("has not returned"));
 
         assertThat(reads).isNotDone();
     }

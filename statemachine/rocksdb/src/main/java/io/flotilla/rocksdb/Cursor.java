@@ -49,6 +49,7 @@ final class Cursor implements AutoCloseable {
     /** Returns the next key, which the caller must not modify; null at the end. */
     byte @Nullable [] next() throws RocksDBException {
         view.requireUsable(); // the database may have closed while a visitor ran
+        view.requireAwaited();
         if (storedEnd != null) {
             close();
         } else if (stored != null) {

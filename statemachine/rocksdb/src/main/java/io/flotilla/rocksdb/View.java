@@ -1,5 +1,7 @@
 package io.flotilla.rocksdb;
 
+import java.util.concurrent.CancellationException;
+import io.flotilla.statemachine.StopSignal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -26,6 +28,7 @@ abstract class View implements ReadView {
     final long version;
 
     private final Thread owner = Thread.currentThread();
+    private final StopSignal stop = StopSignal.ofLookup();
     private @Nullable UncheckedIOException failure;
     private boolean closed;
 
@@ -58,6 +61,13 @@ abstract class View implements ReadView {
         }
         if (failure != null) {
             throw failure;
+        }
+    }
+
+    /** Ends the scan of a lookup for which nobody waits. */
+    final void requireAwaited() {
+        if (stop.isStopped()) {
+            throw new CancellationException("nobody waits for this lookup any more");
         }
     }
 

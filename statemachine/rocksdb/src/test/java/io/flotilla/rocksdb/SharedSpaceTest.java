@@ -1,5 +1,7 @@
 package io.flotilla.rocksdb;
 
+import java.util.concurrent.CancellationException;
+import io.flotilla.statemachine.managed.LookupHold;
 import static io.flotilla.rocksdb.Replica.key;
 import static io.flotilla.rocksdb.Replica.noise;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -76,6 +78,23 @@ class SharedSpaceTest {
                 return store.metric(RocksDbMetric.DISK_BYTES) < before / 4;
             });
             assertThat(kept.lookup("rows")).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void scanEndsOnceNobodyWaitsForItsLookup(@TempDir Path root) throws Exception {
+        try (SharedRocksDb store = SharedRocksDb.open(root, Replicas.MEMORY_BYTES);
+                ManagedStateMachine machine = open(store, 1)) {
+            add(machine, 1);
+add(machine, 2);
+            LookupHold hold = LookupHold.enter(() -> {}, () -> true);
+            try {
+                assertThatThrownBy(() -> machine.lookup("rows")).isInstanceOf(CancellationException.class);
+            } finally {
+                hold.leave();
+            }
+
+            assertThat(machine.lookup("rows")).isEqualTo(2);
         }
     }
 

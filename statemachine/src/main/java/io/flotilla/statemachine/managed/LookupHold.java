@@ -1,5 +1,6 @@
 package io.flotilla.statemachine.managed;
 
+import io.flotilla.statemachine.StopSignal;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -8,6 +9,9 @@ import org.jspecify.annotations.Nullable;
  * can release them early, so that a close need not wait for user code that hangs.
  */
 public final class LookupHold {
+    /** The signal of a lookup that must run to its end. */
+    public static final StopSignal NEVER = () -> false;
+
     private static final ThreadLocal<@Nullable LookupHold> INNERMOST = new ThreadLocal<>();
 
     /** Frees the resource, on any thread. */
@@ -17,16 +21,23 @@ public final class LookupHold {
     }
 
     private final Release release;
+    private final StopSignal stop;
     private final @Nullable LookupHold outer = INNERMOST.get();
     private final AtomicBoolean released = new AtomicBoolean();
 
-    private LookupHold(Release release) {
+    private LookupHold(Release release, StopSignal stop) {
         this.release = release;
+        this.stop = stop;
     }
 
     /** Adds a hold to this thread. {@link #leave} must follow in a {@code finally} block. */
     public static LookupHold enter(Release release) {
-        LookupHold hold = new LookupHold(release);
+        return enter(release, StopSignal.ofLookup());
+    }
+
+    /** As {@link #enter(Release)}, for the first hold of a lookup, which sets its {@link StopSignal#ofLookup}. */
+    public static LookupHold enter(Release release, StopSignal stop) {
+        LookupHold hold = new LookupHold(release, stop);
         INNERMOST.set(hold);
         return hold;
     }
@@ -34,6 +45,10 @@ public final class LookupHold {
     /** The last hold that this thread has entered; null outside a lookup. */
     public static @Nullable LookupHold innermost() {
         return INNERMOST.get();
+    }
+
+    public StopSignal stop() {
+        return stop;
     }
 
     /** Removes the hold from this thread, and frees its resource unless it was revoked. */

@@ -1,5 +1,9 @@
 package io.flotilla.shards.events;
 
+import java.util.stream.Collectors;
+import java.util.function.Predicate;
+import java.util.HashSet;
+import org.jspecify.annotations.Nullable;
 import io.flotilla.request.LeaderCalls;
 import io.flotilla.shards.ShardScheduler;
 import io.flotilla.shards.format.ShardIds;
@@ -15,13 +19,20 @@ import java.util.function.BooleanSupplier;
  * Pauses a group's event handlers before a planned change of leader, and tells the host when the results of the running
  * ones are stored. It is independent of the application's {@link SinkCalls#pause}. Thread safe, and no method blocks.
  *
- * <p>Safety argument. A relay counts as busy before it checks {@link #isPaused} for the last time, and {@link #pause}
- * sets the pause before it asks the relay. So either no handler starts, or the host waits for it.
+ * <p>While calls run that are slow, only their types pause. All types pause once those calls have ended or timed out,
+ * and for the last moment of the wait.
+ *
+ * <p>Safety argument. A relay counts as busy before it checks {@link #isPaused} for the last time. {@link #pause} ends
+ * the wait only if it has paused all types before it asked the relay. So either no handler starts, or the host waits
+ * for it.
  */
 public final class HandOverPauses implements LeaderCalls {
     private static final long POLL_MS = 20;
 
-    /** A balancer pauses a group for this much longer than its calls have lately taken. */
+    /** A call is slow after this time. It is also the last moment of a wait. */
+ private static final long SLOW_MS = 1_000;
+
+ /** A balancer pauses a group for this much longer than its calls have lately taken. */
     private static final long MARGIN_MS = 500;
     /** The longest call for which a balancer pauses a group. */
     private static final long LONG_CALL_MS = 7_000;
@@ -31,15 +42,24 @@ public final class HandOverPauses implements LeaderCalls {
     /** A running handler. Compared by identity. */
     static final class Call {
         private final long group;
-        private final long sinceMs;
+        private final HandlerSlots.Ticket slot;
+ private final long sinceMs;
 
-        private Call(long group, long sinceMs) {
-            this.group = group;
+ private Call(long group, HandlerSlots.Ticket slot, long sinceMs) {
+ this.group = group;
+ this.slot = slot;
             this.sinceMs = sinceMs;
         }
     }
 
-    private record Pause(long sinceMs, long untilMs) {}
+    /** @param slowTypes only grows, so that the slow calls of two types cannot take turns */
+    private record Pause(long sinceMs, long untilMs, Set<String> slowTypes, boolean ofAllTypes) {
+        boolean covers(@Nullable String type, long nowMs) {
+            return nowMs < untilMs && (ofAllTypes || (type != null && slowTypes.contains(type)));
+        }
+    }
+
+    private static final Pause NONE = new Pause(0, Long.MIN_VALUE, Set.of(), false);
 
     private record Ended(long tookMs, long atMs) {}
 
@@ -55,6 +75,8 @@ public final class HandOverPauses implements LeaderCalls {
 
     /** When a service that stops gives up its wait; the maximum while it runs. */
     private volatile long stopAtMs = Long.MAX_VALUE;
+ /** The pause of all groups in a stop. No leadership moves until it ends, so they have their last moment together. */
+ private volatile Pause stopPause = NONE;
 
     public HandOverPauses(Duration longestWait, ShardScheduler scheduler) {
         this.longestWaitMs = longestWait.toMillis();
@@ -62,17 +84,34 @@ public final class HandOverPauses implements LeaderCalls {
     }
 
     @Override
-    public boolean pause(long groupId, long forNs) {
+    public boolean pause(long groupId, long forNs, long waitNs) {
         if (!ShardIds.isShard(groupId)) {
             return false;
         }
         long nowMs = scheduler.nowMs();
-        Pause pause = pauses.merge(
-                groupId,
-                new Pause(nowMs, nowMs + TimeUnit.NANOSECONDS.toMillis(forNs)),
-                (old, next) -> nowMs < old.untilMs ? new Pause(old.sinceMs, next.untilMs) : next);
+        Pause old = pauses.getOrDefault(groupId, NONE);
+        boolean continues = nowMs < old.untilMs;
+        long sinceMs = continues ? old.sinceMs : nowMs;
+        long leftMs = Math.min(sinceMs + longestWaitMs, stopAtMs) - nowMs;
+        Pause pause = widen(
+                new Pause(sinceMs, nowMs + TimeUnit.NANOSECONDS.toMillis(forNs), continues ? old.slowTypes : Set.of(), false),
+                call -> call.group == groupId,
+                Math.min(leftMs, TimeUnit.NANOSECONDS.toMillis(waitNs)));
+        pauses.put(groupId, pause);
         BooleanSupplier isBusy = leaders.get(groupId);
-        return nowMs - pause.sinceMs < longestWaitMs && nowMs < stopAtMs && isBusy != null && isBusy.getAsBoolean();
+        return leftMs > 0 && isBusy != null && (!pause.ofAllTypes || isBusy.getAsBoolean());
+    }
+
+    /** Adds the types of the slow calls, or all types if there are none, or the time is nearly up. */
+    private Pause widen(Pause pause, Predicate<Call> awaited, long leftMs) {
+        long nowMs = scheduler.nowMs();
+        Set<String> types = calls.stream()
+                .filter(call -> awaited.test(call) && nowMs - call.sinceMs >= SLOW_MS && call.slot.isHeld())
+                .map(call -> call.slot.type())
+                .collect(Collectors.toCollection(HashSet::new));
+        boolean ofAllTypes = types.isEmpty() || leftMs <= SLOW_MS;
+        types.addAll(pause.slowTypes);
+        return new Pause(pause.sinceMs, pause.untilMs, types, ofAllTypes);
     }
 
     @Override
@@ -84,8 +123,8 @@ public final class HandOverPauses implements LeaderCalls {
                 || calls.stream().anyMatch(call -> call.group == groupId && nowMs - call.sinceMs > usualMs + MARGIN_MS);
     }
 
-    Call onCall(long group) {
-        Call call = new Call(group, scheduler.nowMs());
+    Call onCall(long group, HandlerSlots.Ticket slot) {
+ Call call = new Call(group, slot, scheduler.nowMs());
         calls.add(call);
         return call;
     }
@@ -107,9 +146,10 @@ public final class HandOverPauses implements LeaderCalls {
         return done;
     }
 
-    boolean isPaused(long group) {
-        Pause pause = pauses.get(group);
-        return stopAtMs != Long.MAX_VALUE || (pause != null && scheduler.nowMs() < pause.untilMs);
+    /** @param type null for an event whose type is not known yet */
+    boolean isPaused(long group, @Nullable String type) {
+        long nowMs = scheduler.nowMs();
+        return stopPause.covers(type, nowMs) || pauses.getOrDefault(group, NONE).covers(type, nowMs);
     }
 
     /** Keeps a pause, because a transfer can begin before the state machine learns of its leadership. */
@@ -123,8 +163,10 @@ public final class HandOverPauses implements LeaderCalls {
         }
     }
 
-    private void awaitIdle(CompletableFuture<Boolean> done) {
-        if (scheduler.nowMs() < stopAtMs && leaders.values().stream().anyMatch(BooleanSupplier::getAsBoolean)) {
+    private synchronized void awaitIdle(CompletableFuture<Boolean> done) {
+        long leftMs = stopAtMs - scheduler.nowMs();
+        stopPause = widen(new Pause(0, Long.MAX_VALUE, stopPause.slowTypes, false), any -> true, leftMs);
+        if (leftMs > 0 && (!stopPause.ofAllTypes || leaders.values().stream().anyMatch(BooleanSupplier::getAsBoolean))) {
             scheduler.schedule(POLL_MS, () -> awaitIdle(done));
         } else {
             done.complete(true);

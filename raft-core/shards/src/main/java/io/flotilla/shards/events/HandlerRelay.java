@@ -1,5 +1,6 @@
 package io.flotilla.shards.events;
 
+import io.flotilla.shards.EventSink;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.flotilla.shards.Event;
@@ -250,8 +251,8 @@ public final class HandlerRelay implements EventDelivery {
         return found == null ? null : found.type();
     }
 
-    private boolean mustPause() {
-        return pauses.isPaused(group) || deletions.isFull();
+    private boolean mustPause(@Nullable String type) {
+ return pauses.isPaused(group, type) || deletions.isFull();
     }
 
     private boolean hasRoom(int maxOthers) {
@@ -293,6 +294,12 @@ public final class HandlerRelay implements EventDelivery {
         void setType(@Nullable String next) {
             type = next;
             if (ticket != null && !ticket.type().equals(next)) {
+                releaseTicket();
+            }
+        }
+
+        private void releaseTicket() {
+            if (ticket != null) {
                 ticket.release();
                 ticket = null;
             }
@@ -309,8 +316,8 @@ public final class HandlerRelay implements EventDelivery {
             byte[] last;
             byte[] query;
             synchronized (HandlerRelay.this) {
-                if (!leading || mustPause()) {
-                    setType(null);
+                if (!leading || mustPause(type)) {
+ releaseTicket();
                     return completedFuture(REFUSED_MS);
                 } else if (ticket == null && type != null) {
                     ticket = slots.request(type, lane.task::wake);
@@ -426,23 +433,35 @@ public final class HandlerRelay implements EventDelivery {
             Iterator<byte[]> receipts = page.receipts().iterator();
             // Each event is ended at once, so that its reply does not wait for the handler of the next one.
             AtomicBoolean isBetweenEvents = new AtomicBoolean(true);
-            EachEvent each = new EachEvent(slot.counting(event -> {
+            EachEvent each = inSlot(slot, event -> {
                 isBetweenEvents.set(false);
                 running.add(event.id());
-                HandOverPauses.Call timed = pauses.onCall(group);
+                
                 try {
                     deletions.addHandled(new HandledEvent(receipts.next(), call(next.next(), event)));
                 } finally {
-                    pauses.onReturn(timed);
+                    
                     running.remove(event.id());
                 }
                 isBetweenEvents.set(true);
-            }));
+ });
             return lane.retry(
                     each,
                     page.events().subList(0, handlers.size()),
                     range.blockedInSink,
-                    () -> isBetweenEvents.get() && mustPause());
+                    () -> isBetweenEvents.get() && mustPause(slot.type()));
+        }
+
+        /** Wraps application code, so that its slot and a hand-over know that it runs. */
+        private EachEvent inSlot(HandlerSlots.Ticket slot, EventSink.Handler handler) {
+            return new EachEvent(slot.counting(event -> {
+                HandOverPauses.Call timed = pauses.onCall(group, slot);
+                try {
+                    handler.accept(event);
+                } finally {
+                    pauses.onReturn(timed);
+                }
+            }));
         }
 
         private byte[] call(HandlerSink.Found found, Event event) throws Exception {
@@ -471,10 +490,10 @@ public final class HandlerRelay implements EventDelivery {
             if (cause == null) {
                 return completedFuture(failed);
             }
-            EachEvent giveUp = new EachEvent(slot.counting(each -> {
+            EachEvent giveUp = inSlot(slot, each -> {
                 Objects.requireNonNull(context.undeliverable()).handler().accept(each, cause);
                 deletions.addHandled(HandledEvent.withoutReply(receipt));
-            }));
+ });
             return lane.retry(giveUp, List.of(event), range.blockedInHandler)
                     .thenApply(handled -> handled.accepted() == 1 ? handled : failed);
         }

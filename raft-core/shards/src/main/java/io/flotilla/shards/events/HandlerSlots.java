@@ -11,14 +11,19 @@ import java.util.Set;
  * Limits the event handlers that run on a host, and shares that limit between the types of event. A free slot goes to
  * the waiting type that holds the fewest, and equal types take turns. Within a type, the order is FIFO. Thread safe.
  *
- * <p>A call that outlasts its slot, because it has timed out, counts against its type but not against the host. So a
- * provider that hangs keeps a bounded number of threads, and no slot from the other types.
+ * <p>A type that holds no slot may start one call even if all are taken, so slow types never stop another one.
+ *
+ * <p>A call that has timed out holds no slot. It counts towards a larger limit of its type until it returns, so a
+ * provider that hangs keeps a bounded number of threads.
  */
 public final class HandlerSlots {
     /** Each of several types leaves this fraction of the slots to the others. */
     private static final int RESERVE_DIVISOR = 8;
 
-    private static final class Type {
+    /** The running calls of a type, with those that have timed out, are at most this many times the slots. */
+ private static final int CALLS_PER_SLOT = 4;
+
+ private static final class Type {
         final String name;
         final Set<Ticket> waiting = new LinkedHashSet<>();
         int held;
@@ -51,6 +56,13 @@ public final class HandlerSlots {
         boolean isGranted() {
             synchronized (HandlerSlots.this) {
                 return granted;
+            }
+        }
+
+        /** False once the call has timed out, although it may still run. */
+        boolean isHeld() {
+            synchronized (HandlerSlots.this) {
+                return granted && !released;
             }
         }
 
@@ -97,6 +109,7 @@ public final class HandlerSlots {
 
     private final int slots;
     private final int slotsOfType;
+ private final long callsOfType;
 
     // Guarded by this.
     private final Map<String, Type> types = new LinkedHashMap<>();
@@ -106,6 +119,7 @@ public final class HandlerSlots {
     public HandlerSlots(int slots, int types) {
         this.slots = slots;
         this.slotsOfType = types > 1 ? slots - slots / RESERVE_DIVISOR : slots;
+ this.callsOfType = (long) CALLS_PER_SLOT * slots;
     }
 
     /** @param onGranted runs under a lock, and not if the ticket is granted at once */
@@ -119,7 +133,7 @@ public final class HandlerSlots {
 
     /** Whether calls that have timed out keep this type from getting any slot. */
     synchronized boolean isHung(String type) {
-        return types.computeIfAbsent(type, Type::new).late >= slotsOfType;
+        return types.computeIfAbsent(type, Type::new).late >= callsOfType;
     }
 
     /** Why the events of this type wait, and the remedy. */
@@ -131,10 +145,15 @@ public final class HandlerSlots {
                         : "; check the systems that the handlers call, or raise the concurrency");
     }
 
+    private boolean mayStart(Type type) {
+        return !type.waiting.isEmpty()
+                && type.held + type.late < callsOfType
+                && (type.held == 0 || (type.held < slotsOfType && held < slots));
+    }
+
     private void grant() {
-        while (held < slots) {
-            Type next = types.values().stream()
-                    .filter(type -> !type.waiting.isEmpty() && type.held + type.late < slotsOfType)
+        while (true) {
+ Type next = types.values().stream().filter(this::mayStart)
                     .min(NEXT)
                     .orElse(null);
             if (next == null) {

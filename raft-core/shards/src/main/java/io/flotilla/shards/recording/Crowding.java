@@ -8,7 +8,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Detects that the long calls of several keys fill a group, or the threads that a server's groups share. A detached
+ * Detects that the long changes of several keys fill a group, or the threads that a server's groups share. A detached
  * call counts with the time that it would have taken in place, so that detaching does not end this state. Thread safe.
  */
 final class Crowding {

@@ -1,5 +1,6 @@
 package io.flotilla.shards.recording;
 
+import io.flotilla.statemachine.StopSignal;
 import io.flotilla.FlotillaException;
 import io.flotilla.shards.partition.CallWatch;
 import io.flotilla.shards.partition.MustWait;
@@ -54,6 +55,7 @@ public final class QueryRunner implements Queries {
             throw e;
         } catch (Exception | Error e) {
             requireAnswerable(thread);
+            StopSignal.ofLookup().throwIfStopped(); // a scan that has ended early is no bug of the handler
             failures.log(CallWatch.Kind.READ, key, e);
             throw e;
         } finally {

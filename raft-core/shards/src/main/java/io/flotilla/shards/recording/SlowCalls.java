@@ -34,7 +34,7 @@ public final class SlowCalls {
     private static final Logger LOG = LoggerFactory.getLogger(SlowCalls.class);
     private static final long CHECK_MS = 10;
     private static final long CHECKS_TO_DETACH = TURN_MS / CHECK_MS;
-    /** The limit during {@link Crowding}. Shorter calls do not count towards it. */
+    /** The limit for queries, which take no turns, and during {@link Crowding}, which ignores shorter calls. */
     private static final int CHECKS_IN_A_CROWD = 5;
     /** A key whose last call was slow gets less of its group's time. */
     private static final int CHECKS_TO_DETACH_AGAIN = 2;
@@ -71,8 +71,7 @@ public final class SlowCalls {
     private final Map<Slot, Long> slowAtMs = new LinkedHashMap<>();
 
     private volatile boolean hasSlowKeys;
-    private final Crowding ofChanges = new Crowding();
-    private final Crowding ofQueries = new Crowding();
+    private final Crowding crowding = new Crowding();
     private final AtomicInteger threads = new AtomicInteger();
     private final AtomicBoolean watching = new AtomicBoolean();
 
@@ -134,8 +133,9 @@ public final class SlowCalls {
     /** Frees the key of a call. Requires {@link RunningCall#end}. */
     void remove(RunningCall call) {
         running.remove(call);
-        if (call.isDetached() && call.checks <= CHECKS_TO_DETACH) { // without crowding, it would run in place
-            crowdingOf(call).add(call, call.checks * CHECK_MS, scheduler.nowMs());
+        if (call.isDetached() && !call.isQuery() && call.checks <= CHECKS_TO_DETACH) {
+ // Without crowding, it would run in place.
+ crowding.add(call, call.checks * CHECK_MS, scheduler.nowMs());
         }
         if (hasSlowKeys && !isOverLimit(call)) {
             synchronized (slowAtMs) {
@@ -185,21 +185,19 @@ public final class SlowCalls {
         return calls;
     }
 
-    private Crowding crowdingOf(RunningCall call) {
-        return call.isQuery() ? ofQueries : ofChanges;
-    }
+    
 
     private boolean isOverLimit(RunningCall call) {
         return call.checks > CHECKS_TO_DETACH
-                || (call.checks >= CHECKS_IN_A_CROWD && crowdingOf(call).isCrowded(call.group, scheduler.nowMs()));
+                || (call.checks >= CHECKS_IN_A_CROWD && (call.isQuery() || crowding.isCrowded(call.group, scheduler.nowMs())));
     }
 
     @SuppressWarnings("NonAtomicVolatileUpdate") // only the watchdog writes
     private void check(RunningCall call, long nowMs) {
         call.checks++;
         HeapGrowth.check(call);
-        if (!call.isDetached() && call.checks >= CHECKS_IN_A_CROWD) {
-            crowdingOf(call).add(call, (call.checks == CHECKS_IN_A_CROWD ? call.checks : 1) * CHECK_MS, nowMs);
+        if (!call.isDetached() && !call.isQuery() && call.checks >= CHECKS_IN_A_CROWD) {
+ crowding.add(call, (call.checks == CHECKS_IN_A_CROWD ? call.checks : 1) * CHECK_MS, nowMs);
         }
         boolean isSlow = isOverLimit(call) || (call.checks >= CHECKS_TO_DETACH_AGAIN && wasSlow(Slot.of(call)));
         if (!call.isDetached() && isSlow && threads.get() < maxThreads) {

@@ -1,5 +1,6 @@
 package io.flotilla.sim.fleet.episode;
 
+import java.util.stream.LongStream;
 import io.flotilla.NodeHost;
 import io.flotilla.config.Limits;
 import io.flotilla.sim.check.Invariant;
@@ -20,7 +21,8 @@ final class Neighbours {
         SLOW_UPDATES,
         HUNG_UPDATES,
         HUNG_LOOKUPS,
-        ALL_THREADS_HUNG,
+        MANY_SLOW_GROUPS,
+ ALL_THREADS_HUNG,
         SLOW_CLEANUP
     }
 
@@ -32,7 +34,10 @@ final class Neighbours {
     /** The time that a host gets to notice stalled groups and blocked threads. */
     private static final long DETECTION_MS = 3000;
 
-    private static final byte[] LARGE = new byte[16 << 10];
+    /** The limit of the pools for updates and lookups. */
+ private static final int REPLACED_THREADS = 256;
+
+ private static final byte[] LARGE = new byte[16 << 10];
     private static final byte[] SMALL = {1};
 
     private final Episode episode;
@@ -59,7 +64,8 @@ final class Neighbours {
                 case SLOW_UPDATES -> neighbours.slowUpdates();
                 case HUNG_UPDATES -> neighbours.hangUpdates();
                 case HUNG_LOOKUPS -> neighbours.hangLookups();
-                case ALL_THREADS_HUNG -> neighbours.hangAllThreads();
+                case MANY_SLOW_GROUPS -> neighbours.slowManyGroups();
+ case ALL_THREADS_HUNG -> neighbours.hangAllThreads();
                 case SLOW_CLEANUP -> neighbours.slowCleanup();
             }
             neighbours.over = true;
@@ -113,9 +119,20 @@ final class Neighbours {
         var unused = member.groups().stopReplica(0);
     }
 
+    /** More groups are slow than their share of the threads serves, in lookups or in updates. */
+    private void slowManyGroups() {
+        int groups = (int) episode.numbers.pick(40, 60);
+        boolean reads = episode.numbers.chance(50);
+        createWithCost(groups, episode.numbers.pick(5_000, HOUR_MS));
+        repeat(1_000, () -> LongStream.range(0, groups)
+                .forEach(group -> load(timeout -> reads ? member.read(group, SMALL, timeout) : member.propose(group, SMALL, timeout))));
+        requireHealthyGroupServes();
+        episode.until(() -> member.status().contains("slow calls of groups ["), "health names no slow group");
+    }
+
     /** No group can be served here, but the deadlines still hold, even at a replica that is then stopped. */
     private void hangAllThreads() {
-        int groups = episode.engine.applyWorkers() + Limits.MAX_REPLACED_THREADS + 2;
+        int groups = episode.engine.applyWorkers() + REPLACED_THREADS + 2;
         episode.create(0, groups, "h1");
         for (long id = 0; id < groups; id++) {
             long group = id;

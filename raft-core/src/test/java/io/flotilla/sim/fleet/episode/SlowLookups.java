@@ -12,8 +12,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A group's lookups are slow. A query must run once for each fault that it meets, and leave a failed leader in time. A
- * burst of reads must neither stop the writes nor make a replica stuck.
+ * A group's lookups are slow, some beyond the limit for a stuck replica. A query must run once, and once more only
+ * after a fault of its leader, which it must leave in time. A burst of reads must neither stop the writes nor make a
+ * replica stuck.
  */
 final class SlowLookups {
     private enum Fault {
@@ -73,7 +74,7 @@ final class SlowLookups {
         episode.await(episode.host(1).transferLeadership(GROUP, 1, Episode.TIMEOUT));
         episode.stage.runFor(1_000);
         episode.await(query(byClient));
-        lookupMs = episode.numbers.pick(2_500, 5_000, 8_000);
+        lookupMs = episode.numbers.pick(2_500, 5_000, 8_000, 25_000);
         lookups = 0;
 
         CompletableFuture<?> read = query(byClient);
@@ -82,23 +83,25 @@ final class SlowLookups {
         boolean queues = fault == Fault.CONNECTIONS_BREAK && kind == StateMachineKind.IN_MEMORY;
         long outageMs = lookupMs + Math.max(FAILOVER_MS, queues ? lookupMs + 1_000 : 0);
         inject(fault, outageMs);
+        if (fault == Fault.NONE) { // behind an in-memory lookup, a write makes the leader hand over
+            var unused = episode.host(4).propose(GROUP, new byte[1], Episode.TIMEOUT);
+        }
         episode.stage.runFor(outageMs);
-
         String what = "under the fault " + fault + ", a query of " + lookupMs + " ms";
         episode.require(read.isDone(), () -> what + " has no answer after " + outageMs + " ms");
         episode.await(read);
-        int allowed = fault == Fault.NONE || fault == Fault.FOLLOWER_FREEZES ? 1 : 2;
+        int allowed = List.of(Fault.NONE, Fault.FOLLOWER_FREEZES, Fault.TRANSFER).contains(fault) ? 1 : 2;
         episode.require(lookups <= allowed, () -> what + " has run " + lookups + " times");
         lookupMs = 0;
         episode.stage.heal();
         if (fault == Fault.LEADER_CRASHES) {
             episode.open("h1");
         }
-        episode.stage.runFor(10_000);
+        episode.stage.runFor(outageMs); // an abandoned lookup still runs
     }
 
     private CompletableFuture<?> query(boolean byClient) {
-        return (byClient ? process.client() : episode.host(4)).query(GROUP, QUERY, Episode.TIMEOUT);
+        return (byClient ? process.client() : episode.host(4)).query(GROUP, QUERY, Duration.ofMinutes(2));
     }
 
     private void inject(Fault fault, long outageMs) {
