@@ -10,6 +10,7 @@ import io.flotilla.request.EngineThreads;
 import io.flotilla.spi.TransportFactory;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
@@ -77,6 +78,15 @@ public final class ClusterClient implements GroupCaller, AutoCloseable {
 
     @Override
     public CompletableFuture<ProposalResult> propose(long groupId, byte[] payload, Duration timeout) {
+        return client.propose(groupId, payload, timeout);
+    }
+
+    @Override
+    public CompletableFuture<ProposalResult> propose(long groupId, byte[] payload, Duration timeout, Routing routing) {
+        if (Objects.requireNonNull(routing, "routing") != Routing.FORWARD) {
+            return CompletableFuture.failedFuture(new FlotillaException.InvalidRequest(
+                    "a client has no replica, so it cannot use Routing." + routing + "; pass Routing.FORWARD"));
+        }
         return client.propose(groupId, payload, timeout);
     }
 

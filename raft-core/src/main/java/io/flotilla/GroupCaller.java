@@ -28,6 +28,15 @@ public interface GroupCaller {
     CompletableFuture<ProposalResult> propose(long groupId, byte[] payload, Duration timeout);
 
     /**
+     * Makes a raw proposal, which uses no session. A command that may have been applied is never sent again, so a
+     * change of leader can fail the call with {@link Outcome#UNKNOWN}. Use it for commands that are safe to apply twice.
+     *
+     * @param routing a client has no replica and takes only {@link Routing#FORWARD}; it fails the call with {@link
+     *     FlotillaException.InvalidRequest} otherwise
+     */
+    CompletableFuture<ProposalResult> propose(long groupId, byte[] payload, Duration timeout, Routing routing);
+
+    /**
      * Proposes or repeats a command that any session has prepared. It is retried until the deadline, and applied at
      * most once. See {@link Session#propose(byte[], Duration)} for errors.
      */

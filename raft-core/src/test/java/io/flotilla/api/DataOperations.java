@@ -42,7 +42,7 @@ final class DataOperations {
         int id = cluster.nextCommandId();
         cluster.log("group " + group.id + " on " + host + ": propose " + id + ", " + commandBytes + " bytes");
         byte[] command = ListMachines.command(id, commandBytes, 0);
-        ProposalResult result = cluster.await(cluster.host(host).propose(group.id, command, TIMEOUT));
+        ProposalResult result = cluster.await(cluster.host(host).propose(group.id, command, TIMEOUT, Routing.FORWARD));
         commit(group, id, result);
         return result;
     }
@@ -74,7 +74,7 @@ final class DataOperations {
         int bytes = step.pick(List.of(70_000, Limits.MAX_PAYLOAD_BYTES, Limits.MAX_FRAME_BYTES, 2 << 20));
         int id = step.cluster.nextCommandId();
         CompletableFuture<ProposalResult> call = step.on(host, "propose " + id + ", result of " + bytes + " bytes")
-                .propose(step.group.id, ListMachines.command(id, HEADER_BYTES, bytes), TIMEOUT);
+                .propose(step.group.id, ListMachines.command(id, HEADER_BYTES, bytes), TIMEOUT, Routing.FORWARD);
         if (bytes >= Limits.MAX_FRAME_BYTES && !host.equals(step.cluster.leader(step.group))) {
             FlotillaException failure = step.cluster.failure(() -> call);
             assertThat(failure).isInstanceOf(ResultUnavailable.class);

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import io.flotilla.FlotillaException.Stopped;
 import io.flotilla.GroupInfo;
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.api.Cluster.HostState;
 import io.flotilla.api.GroupModel.ReplicaState;
 import io.flotilla.statemachine.StateMachineFactory;
@@ -88,7 +89,8 @@ final class HostOperations {
             assertThat(cluster.machines(group, host).isOpen())
                     .as("state machine is open after close")
                     .isFalse();
-            cluster.assertRefused(Stopped.class, () -> node.propose(group.id, new byte[HEADER_BYTES], TIMEOUT));
+            cluster.assertRefused(
+                    Stopped.class, () -> node.propose(group.id, new byte[HEADER_BYTES], TIMEOUT, Routing.FORWARD));
         }
     }
 

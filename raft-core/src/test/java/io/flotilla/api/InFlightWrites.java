@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
 import io.flotilla.client.SessionCommand;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +30,7 @@ final class InFlightWrites {
             int id = step.cluster.nextCommandId();
             NodeHost host = step.on(step.proposer(), "start proposal " + id);
             byte[] command = ListMachines.command(id, ListMachines.HEADER_BYTES, 0);
-            writes.add(new Write(id, host, host.propose(step.group.id, command, TIMEOUT)));
+            writes.add(new Write(id, host, host.propose(step.group.id, command, TIMEOUT, Routing.FORWARD)));
             if (step.flip()) {
                 startSessionWrite();
             }

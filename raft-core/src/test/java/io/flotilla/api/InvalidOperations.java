@@ -86,8 +86,10 @@ final class InvalidOperations {
         long group = step.group.id;
         Duration expired = Duration.ofSeconds(step.pick(List.of(0, -1)));
         cluster.assertRefused(
-                PayloadTooBig.class, () -> host.propose(group, new byte[Limits.MAX_PAYLOAD_BYTES + 1], TIMEOUT));
-        cluster.assertRefused(DeadlineExceeded.class, () -> host.propose(group, new byte[HEADER_BYTES], expired));
+                PayloadTooBig.class,
+                () -> host.propose(group, new byte[Limits.MAX_PAYLOAD_BYTES + 1], TIMEOUT, Routing.FORWARD));
+        cluster.assertRefused(
+                DeadlineExceeded.class, () -> host.propose(group, new byte[HEADER_BYTES], expired, Routing.FORWARD));
         cluster.assertRefused(DeadlineExceeded.class, () -> host.read(group, QUERY, expired));
         cluster.assertRefused(LookupFailed.class, () -> host.read(group, "unknown", TIMEOUT));
         cluster.assertRefused(LookupFailed.class, () -> host.staleRead(group, "unknown"));
@@ -136,7 +138,7 @@ final class InvalidOperations {
     /** The calls that are routed to the leader. */
     static List<Supplier<CompletableFuture<?>>> routedCalls(NodeHost host, long group) {
         return List.of(
-                () -> host.propose(group, new byte[HEADER_BYTES], TIMEOUT),
+                () -> host.propose(group, new byte[HEADER_BYTES], TIMEOUT, Routing.FORWARD),
                 () -> host.read(group, ListMachines.ByteQuery.IDS.bytes(), TIMEOUT),
                 () -> host.membership(group, TIMEOUT),
                 () -> host.addMember(group, "h1", "", TIMEOUT),

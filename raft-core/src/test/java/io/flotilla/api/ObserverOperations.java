@@ -8,6 +8,7 @@ import io.flotilla.FlotillaException.DeadlineExceeded;
 import io.flotilla.FlotillaException.LookupFailed;
 import io.flotilla.HostMetrics;
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.model.MembershipEntry;
 import java.time.Duration;
 import java.util.List;
@@ -59,7 +60,8 @@ final class ObserverOperations {
         cluster.await(node.read(step.group.id, ListMachines.ByteQuery.IDS.bytes(), TIMEOUT));
         cluster.assertRefused(LookupFailed.class, () -> node.read(step.group.id, new byte[1], TIMEOUT));
         cluster.assertRefused(
-                DeadlineExceeded.class, () -> node.propose(step.group.id, new byte[HEADER_BYTES], Duration.ZERO));
+                DeadlineExceeded.class,
+                () -> node.propose(step.group.id, new byte[HEADER_BYTES], Duration.ZERO, Routing.FORWARD));
         assertThat(cluster.observer(host).requests)
                 .containsExactly(
                         "PROPOSAL ok", "PROPOSAL ok", "READ ok", "READ LookupFailed", "PROPOSAL DeadlineExceeded");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.GroupInfo;
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.sim.Stage;
@@ -102,7 +103,7 @@ public final class CatchUpScenario {
     public void write(int mib) {
         for (int i = 0; i < mib; i++) {
             proposed++;
-            sim.await(host(leader()).propose(1, new byte[1_000_000], Fleet.LONG));
+            sim.await(host(leader()).propose(1, new byte[1_000_000], Fleet.LONG, Routing.FORWARD));
         }
     }
 

@@ -8,6 +8,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.ReplicaResolver;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
@@ -287,7 +288,7 @@ public final class Fleet {
     }
 
     public ProposalResult write(int host) {
-        return await(host(host).propose(1, COMMAND, TIMEOUT));
+        return await(host(host).propose(1, COMMAND, TIMEOUT, Routing.FORWARD));
     }
 
     @Nullable
@@ -296,7 +297,7 @@ public final class Fleet {
     }
 
     public CompletableFuture<ProposalResult> propose(long replica, long group, String text) {
-        return host(replica).propose(group, text.getBytes(StandardCharsets.UTF_8), MEDIUM);
+        return host(replica).propose(group, text.getBytes(StandardCharsets.UTF_8), MEDIUM, Routing.FORWARD);
     }
 
     /** Replica id of the group's leader as {@code replica}'s host knows it. */
@@ -311,7 +312,7 @@ public final class Fleet {
 
     /** Keeps one write in flight until one fails. */
     public void keepWriting(NodeHost host, long group) {
-        var unused = host.propose(group, COMMAND, TIMEOUT).whenComplete((result, cause) -> {
+        var unused = host.propose(group, COMMAND, TIMEOUT, Routing.FORWARD).whenComplete((result, cause) -> {
             if (cause != null) {
                 failures.add(cause);
                 return;
@@ -324,7 +325,7 @@ public final class Fleet {
     /** Writes once to each group through h1, and checks that all writes succeed. */
     public void assertAllAcceptWrites() {
         List<? extends CompletableFuture<?>> results = ids().mapToObj(
-                        group -> stage.host("h1").propose(group, COMMAND, TIMEOUT))
+                        group -> stage.host("h1").propose(group, COMMAND, TIMEOUT, Routing.FORWARD))
                 .toList();
         poll(() -> results.stream().allMatch(CompletableFuture::isDone), 11_000);
         assertThat(results).noneMatch(CompletableFuture::isCompletedExceptionally);

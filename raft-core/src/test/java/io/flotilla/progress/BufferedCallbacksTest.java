@@ -2,6 +2,7 @@ package io.flotilla.progress;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.Routing;
 import java.time.Duration;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -23,7 +24,8 @@ class BufferedCallbacksTest {
                 hosts.stage.runFor(5_000);
             }
             var calls = IntStream.range(0, 30_000)
-                    .mapToObj(i -> hosts.host(4).propose(1, CostlyHosts.COMMAND, Duration.ofMillis(300)))
+                    .mapToObj(
+                            i -> hosts.host(4).propose(1, CostlyHosts.COMMAND, Duration.ofMillis(300), Routing.FORWARD))
                     .toList();
             hosts.stage.runFor(500);
 

@@ -3,6 +3,7 @@ package io.flotilla.progress;
 import static io.flotilla.progress.Deployment.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.HostCounter;
@@ -46,7 +47,7 @@ class GroupIsolationTest {
             hosts.stage.runFor(3_000);
             byte[] command = new byte[16 << 10];
             hosts.writes.atRate(500, number -> {
-                var unused = hosts.host(1).propose(2 + number % dead, command, SHORT);
+                var unused = hosts.host(1).propose(2 + number % dead, command, SHORT, Routing.FORWARD);
             });
             hosts.stage.runFor(5_000);
             for (int i = 0; i < 100; i++) {
@@ -66,7 +67,7 @@ class GroupIsolationTest {
             for (long group = 2; group <= loaded + 1; group++) {
                 hosts.callMs.put(group, 10L);
                 for (int i = 0; i < 1000; i++) {
-                    var unused = hosts.host(1).propose(group, CostlyHosts.COMMAND, TIMEOUT);
+                    var unused = hosts.host(1).propose(group, CostlyHosts.COMMAND, TIMEOUT, Routing.FORWARD);
                 }
             }
             hosts.stage.runFor(20_000);
@@ -119,15 +120,15 @@ class GroupIsolationTest {
             hosts.stage.runFor(3_000);
             byte[] command = new byte[16_000];
             hosts.writes.atRate(100, number -> {
-                var unused = hosts.host(1).propose(2 + number % 5, command, SHORT);
+                var unused = hosts.host(1).propose(2 + number % 5, command, SHORT, Routing.FORWARD);
             });
             hosts.stage.runFor(3_000);
             if (calledDuringOutage) {
-                var unused = hosts.host(1).propose(1, command, SHORT);
+                var unused = hosts.host(1).propose(1, command, SHORT, Routing.FORWARD);
             }
             hosts.stage.runFor(10_000);
             hosts.start(3);
-            hosts.await(hosts.host(2).propose(1, command, SHORT));
+            hosts.await(hosts.host(2).propose(1, command, SHORT, Routing.FORWARD));
             for (int i = 0; i < 100; i++) {
                 var unused = hosts.writes.send(hosts.host(1), 1, command.length);
                 hosts.stage.runFor(297);
@@ -156,7 +157,7 @@ class GroupIsolationTest {
             hosts.stage.runFor(3_000);
             byte[] command = new byte[16 << 10];
             hosts.writes.atRate(500, number -> {
-                var unused = hosts.host(1).propose(2 + number % dead, command, SHORT);
+                var unused = hosts.host(1).propose(2 + number % dead, command, SHORT, Routing.FORWARD);
             });
             hosts.stage.runFor(5_000);
             for (int i = 0; i < 100; i++) {

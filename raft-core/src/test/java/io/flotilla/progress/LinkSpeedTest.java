@@ -2,6 +2,7 @@ package io.flotilla.progress;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.fleet.HostCounter;
@@ -243,7 +244,7 @@ class LinkSpeedTest {
                         if (number >= 10) {
                             random.nextBytes(command);
                         }
-                        return hosts.host(1).propose(1, command, Deployment.TIMEOUT);
+                        return hosts.host(1).propose(1, command, Deployment.TIMEOUT, Routing.FORWARD);
                     })
                     .toList();
 

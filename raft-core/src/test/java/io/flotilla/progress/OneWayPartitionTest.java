@@ -4,6 +4,7 @@ import static io.flotilla.progress.Deployment.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.fleet.Fleet;
 import java.time.Duration;
@@ -27,7 +28,8 @@ class OneWayPartitionTest {
         Fleet groups = Fleet.manyGroups(3_000, InternalLimits.PRODUCTION);
         NodeHost host = groups.stage.host("h2");
         new Writes(groups.stage).atRate(groups.groupCount / 2.0, number -> {
-            var unused = host.propose(1 + number % groups.groupCount, CostlyHosts.COMMAND, Duration.ofSeconds(5));
+            var unused = host.propose(
+                    1 + number % groups.groupCount, CostlyHosts.COMMAND, Duration.ofSeconds(5), Routing.FORWARD);
         });
         groups.stage.runFor(3_000);
         for (int from = 2; from <= 3; from++) {

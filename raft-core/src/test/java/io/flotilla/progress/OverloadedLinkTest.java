@@ -2,6 +2,7 @@ package io.flotilla.progress;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.Routing;
 import io.flotilla.sim.Setting;
 import io.flotilla.sim.Shape;
 import java.nio.ByteBuffer;
@@ -80,7 +81,7 @@ class OverloadedLinkTest {
                 int group = number % 4 == 0 ? 1 : 2;
                 CompletableFuture<?> request = reads
                         ? hosts.host(4).reads().onLeader(group, query, timeout)
-                        : hosts.host(4).propose(group, new byte[50_000], timeout);
+                        : hosts.host(4).propose(group, new byte[50_000], timeout, Routing.FORWARD);
                 var unused = request.thenRun(() -> succeeded.addAndGet(group, hosts.stage.nowMs() > fromMs ? 1 : 0));
             });
             hosts.stage.runFor(10_000);

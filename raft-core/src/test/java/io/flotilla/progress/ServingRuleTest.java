@@ -3,6 +3,7 @@ package io.flotilla.progress;
 import static io.flotilla.progress.Deployment.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.Routing;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Message;
 import io.flotilla.sim.run.FaultyTransport;
@@ -151,7 +152,7 @@ class ServingRuleTest {
         hosts.create(1, "h1", "h2");
         hosts.create(2, "h2");
         hosts.stage.hangStore("h2", true);
-        var unused = hosts.host(2).propose(2, CostlyHosts.COMMAND, TIMEOUT);
+        var unused = hosts.host(2).propose(2, CostlyHosts.COMMAND, TIMEOUT, Routing.FORWARD);
         hosts.stage.runFor(8_000);
         var drain = hosts.host(1).drain(TIMEOUT);
         hosts.stage.runFor(500);

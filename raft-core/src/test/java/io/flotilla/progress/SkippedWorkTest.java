@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.LogEntry;
 import io.flotilla.LogPosition;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.StubMachine;
@@ -34,7 +35,7 @@ class SkippedWorkTest {
                             StateMachineFactory.onDisk((group, replica) -> machine));
             hosts.await(hosts.host(1).ready(1, TIMEOUT));
             hosts.writes.atRate(20, number -> {
-                var unused = hosts.host(1).propose(1, CostlyHosts.COMMAND, TIMEOUT);
+                var unused = hosts.host(1).propose(1, CostlyHosts.COMMAND, TIMEOUT, Routing.FORWARD);
             });
             if (duringSync) {
                 hosts.until("a sync starts", () -> machine.syncing, 10_000);
@@ -67,11 +68,11 @@ class SkippedWorkTest {
                     .reconfigure(1, Map.of("h1", MemberSpec.voter(""), "h2", MemberSpec.learner("")), TIMEOUT));
             hosts.stage.runFor(2_000);
             hosts.batchMs.put("h1", hangMs);
-            var unused = hosts.host(1).propose(1, CostlyHosts.COMMAND, Duration.ofSeconds(1));
+            var unused = hosts.host(1).propose(1, CostlyHosts.COMMAND, Duration.ofSeconds(1), Routing.FORWARD);
             hosts.stage.runFor(hangMs + 1_000);
             hosts.batchMs.clear();
 
-            hosts.await(hosts.host(1).propose(1, CostlyHosts.COMMAND, TIMEOUT));
+            hosts.await(hosts.host(1).propose(1, CostlyHosts.COMMAND, TIMEOUT, Routing.FORWARD));
         }
     }
 

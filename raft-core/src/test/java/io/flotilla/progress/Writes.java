@@ -6,6 +6,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
 import io.flotilla.sim.Stage;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -55,7 +56,7 @@ final class Writes {
 
     /** Returns a future that completes when the write has succeeded or failed. */
     CompletableFuture<?> send(NodeHost via, long group, int bytes) {
-        return record(group, bytes, via.propose(group, new byte[bytes], TIMEOUT));
+        return record(group, bytes, via.propose(group, new byte[bytes], TIMEOUT, Routing.FORWARD));
     }
 
     CompletableFuture<?> sendInSession(NodeHost via, long group, int bytes) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.testkit.CapturedTransport;
@@ -34,7 +35,7 @@ class HostDirectoryTest {
     }
 
     private static long write(NodeHost host) {
-        return host.propose(1, new byte[10], TIMEOUT).join().value();
+        return host.propose(1, new byte[10], TIMEOUT, Routing.FORWARD).join().value();
     }
 
     @Test

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.RepairPlan;
+import io.flotilla.Routing;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
@@ -38,7 +39,7 @@ class StoppedHostTest {
     private static long proposeTo(NodeHost host, GroupConfig group) {
         host.startReplica(group, CounterMachine.factory());
         host.ready(1, TIMEOUT).join();
-        return host.propose(1, new byte[10], TIMEOUT).join().value();
+        return host.propose(1, new byte[10], TIMEOUT, Routing.FORWARD).join().value();
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.flotilla.HostMetrics.Operation;
 import io.flotilla.HostMetrics.Sample;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
+import io.flotilla.Routing;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.logdb.LmdbLogDb;
@@ -38,7 +39,7 @@ class FlotillaMetricsTest {
             for (long group = 1; group <= 5; group++) {
                 host.startReplica(GroupConfig.founding(group, 1, Map.of(1L, "a")), CounterMachine.factory());
                 host.ready(group, TIMEOUT).join();
-                host.propose(group, new byte[1], TIMEOUT).join();
+                host.propose(group, new byte[1], TIMEOUT, Routing.FORWARD).join();
             }
             host.read(1, "count", TIMEOUT).join();
             host.snapshot(1, TIMEOUT).join();

@@ -4,6 +4,7 @@ import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
+import io.flotilla.Routing;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
 import io.flotilla.statemachine.SnapshotFile;
@@ -81,7 +82,7 @@ record ServiceState(
     /** Merges this state into the stored one, and returns the result. */
     CompletableFuture<ServiceState> store(NodeHost host, Duration timeout) {
         return decoded(
-                host.propose(ReservedGroups.SERVERS, Json.encode(this), timeout)
+                host.propose(ReservedGroups.SERVERS, Json.encode(this), timeout, Routing.FORWARD)
                         .thenApply(result -> Objects.requireNonNull(result.data())),
                 true);
     }

@@ -11,6 +11,7 @@ import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupState;
 import io.flotilla.ReplicaResolver;
+import io.flotilla.Routing;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.server.ServerSettings.BootstrapMode;
@@ -50,12 +51,12 @@ class ClusterIdentityTest {
             ClusterId second = cluster.startReady("a").server("a").clusterId().orElseThrow();
             await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThatThrownBy(() -> cluster.client()
-                                    .propose(1, new byte[1], Duration.ofSeconds(1))
+                                    .propose(1, new byte[1], Duration.ofSeconds(1), Routing.FORWARD)
                                     .join())
                             .hasMessageContaining("belongs to cluster " + second + ", but this client to " + first));
             assertThat(cluster.server("a")
                             .host()
-                            .propose(1, new byte[1], TIMEOUT)
+                            .propose(1, new byte[1], TIMEOUT, Routing.FORWARD)
                             .join()
                             .value())
                     .isEqualTo(1);

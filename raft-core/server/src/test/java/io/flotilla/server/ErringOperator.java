@@ -13,6 +13,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.GroupState;
 import io.flotilla.Groups;
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.server.ServerSettings.BootstrapMode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -359,7 +360,7 @@ final class ErringOperator implements AutoCloseable {
             start(majority);
             NodeHost kept = cluster.server(majority.get(0)).host();
             kept.groups().create(ofMajority, TIMEOUT).join();
-            kept.propose(ofMajority, new byte[1], TIMEOUT).join();
+            kept.propose(ofMajority, new byte[1], TIMEOUT, Routing.FORWARD).join();
             cluster.stopAtOnce(majority);
 
             assertThat(cluster.recover(shuffled(ALL), majority.get(0)).groups())
@@ -390,7 +391,7 @@ final class ErringOperator implements AutoCloseable {
         for (String id : outdated) {
             assertThat(cluster.server(id).health().ready()).isFalse();
             for (long group = 1; group <= GROUPS; group++) {
-                assertThat(cluster.server(id).host().propose(group, new byte[1], SHORT))
+                assertThat(cluster.server(id).host().propose(group, new byte[1], SHORT, Routing.FORWARD))
                         .as("a write to group %d on %s", group, id)
                         .failsWithin(TIMEOUT);
             }

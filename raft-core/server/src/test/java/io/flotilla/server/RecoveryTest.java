@@ -11,6 +11,7 @@ import io.flotilla.ClusterClient;
 import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
 import io.flotilla.RecordedReplica;
+import io.flotilla.Routing;
 import io.flotilla.RunningPeer;
 import io.flotilla.StoppedHost;
 import io.flotilla.server.RecoveryPlan.Step;
@@ -119,7 +120,10 @@ class RecoveryTest {
             cluster.recover(List.of(id));
             cluster.startReady(id);
             for (long group : id.equals("a") ? List.of(1L, 1L, 2L) : List.of(1L, 3L)) {
-                cluster.server(id).host().propose(group, new byte[1], TIMEOUT).join();
+                cluster.server(id)
+                        .host()
+                        .propose(group, new byte[1], TIMEOUT, Routing.FORWARD)
+                        .join();
             }
             cluster.stop(id);
         }
@@ -260,7 +264,9 @@ class RecoveryTest {
         ClusterServer server = cluster.server(id);
         assertThat(server.health().ready()).isFalse();
         assertThat(server.health().problems()).singleElement().asString().contains("serves nothing");
-        assertThatThrownBy(() -> server.host().propose(1, new byte[1], TIMEOUT).join())
+        assertThatThrownBy(() -> server.host()
+                        .propose(1, new byte[1], TIMEOUT, Routing.FORWARD)
+                        .join())
                 .hasMessageContaining("from before the recovery");
         assertThatThrownBy(() -> server.host().staleRead(1, new byte[0])).isInstanceOf(FlotillaException.class);
     }

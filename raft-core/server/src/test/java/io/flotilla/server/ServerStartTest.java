@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.placement.PlacementConfig;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -113,7 +114,7 @@ class ServerStartTest {
                     .update(PlacementConfig.ofRegistry(3, hosts), TIMEOUT)
                     .join();
             first.groups().create(77, TIMEOUT).join();
-            first.propose(77, new byte[1], TIMEOUT).join();
+            first.propose(77, new byte[1], TIMEOUT, Routing.FORWARD).join();
 
             bare.forEach((id, host) -> {
                 await().atMost(TIMEOUT).until(() -> host.placement().cached() != null);

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.Routing;
 import io.flotilla.entities.Command;
 import io.flotilla.entities.Context;
 import io.flotilla.entities.Entities;
@@ -242,8 +243,8 @@ class EntityFaultsTest extends ShardFaults {
     void clientCannotSendARecording() {
         start(false);
 
-        assertThatThrownBy(
-                        () -> cluster.await(cluster.client("ops").propose(FIRST, Opcode.RECORDED.toBytes(), TIMEOUT)))
+        assertThatThrownBy(() -> cluster.await(
+                        cluster.client("ops").propose(FIRST, Opcode.RECORDED.toBytes(), TIMEOUT, Routing.FORWARD)))
                 .hasCauseInstanceOf(FlotillaException.PermissionDenied.class);
     }
 

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.entities.Command;
 import io.flotilla.entities.Entities;
 import io.flotilla.entities.EntityClient;
@@ -270,7 +271,8 @@ final class EntityRun extends ShardFaults {
         }
         if (!sent.isEmpty() && !cluster.up().isEmpty() && random.nextInt(10) == 0) {
             Sent late = sent.get(sent.size() - 1 - random.nextInt(Math.min(sent.size(), 1 << random.nextInt(10))));
-            var unused = stage.host(pick(cluster.up())).propose(late.group, late.command, ShardRun.SHORT);
+            var unused =
+                    stage.host(pick(cluster.up())).propose(late.group, late.command, ShardRun.SHORT, Routing.FORWARD);
             count(late.command[0] == Opcode.RECORDED.code() ? "forged recording" : "late entry");
         }
         cluster.scheduler.schedule(random.nextInt(80), this::operate);

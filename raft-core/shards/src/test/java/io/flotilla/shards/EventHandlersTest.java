@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.Routing;
 import io.flotilla.entities.Command;
 import io.flotilla.entities.Context;
 import io.flotilla.entities.Entities;
@@ -117,7 +118,7 @@ class EventHandlersTest extends ShardFaults {
         cluster.stage.runFor(10_000);
         cluster.stage.heal();
         cluster.stage.runFor(10_000);
-        cluster.await(host("h1").propose(FIRST, entries.get(0), TIMEOUT));
+        cluster.await(host("h1").propose(FIRST, entries.get(0), TIMEOUT, Routing.FORWARD));
         cluster.stage.runFor(2_000);
 
         assertThat(charges).isEqualTo(2);
@@ -242,7 +243,8 @@ class EventHandlersTest extends ShardFaults {
     void clientCannotSendAReply() {
         start(charging());
 
-        assertThatThrownBy(() -> cluster.await(cluster.client("ops").propose(FIRST, Opcode.HANDLED.toBytes(), TIMEOUT)))
+        assertThatThrownBy(() -> cluster.await(
+                        cluster.client("ops").propose(FIRST, Opcode.HANDLED.toBytes(), TIMEOUT, Routing.FORWARD)))
                 .hasCauseInstanceOf(FlotillaException.PermissionDenied.class);
     }
 

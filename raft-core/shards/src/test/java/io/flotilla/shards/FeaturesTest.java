@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.ClientAccess;
 import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
+import io.flotilla.Routing;
 import io.flotilla.shards.Scripts.Script;
 import io.flotilla.shards.format.FindQuery;
 import io.flotilla.shards.format.ShardState;
@@ -238,8 +239,8 @@ class FeaturesTest {
                 .hasCauseInstanceOf(FlotillaException.InvalidRequest.class)
                 .hasMessageContaining("cannot accept the command");
         for (CompletableFuture<?> call : List.<CompletableFuture<?>>of(
-                web.propose(FIRST, EventTable.deletion(List.of()), TIMEOUT),
-                web.propose(FIRST, new Step.Enable(1).encode(), TIMEOUT),
+                web.propose(FIRST, EventTable.deletion(List.of()), TIMEOUT, Routing.FORWARD),
+                web.propose(FIRST, new Step.Enable(1).encode(), TIMEOUT, Routing.FORWARD),
                 web.query(FIRST, EventTable.query(new byte[0], 1), TIMEOUT),
                 TypedShards.of(Shards.of(cluster.client("viewer"), cluster.scheduler), Scripts.CODEC)
                         .propose("k", "id", new Script("put a"), TIMEOUT))) {
@@ -303,9 +304,13 @@ class FeaturesTest {
         byte[] ofAnotherTerm = receipt.clone();
         ofAnotherTerm[HiddenKeys.ARRIVAL_BYTES + Long.BYTES]++;
 
-        cluster.await(cluster.stage.host("h1").propose(FIRST, EventTable.deletion(List.of(ofAnotherTerm)), TIMEOUT));
+        cluster.await(cluster.stage
+                .host("h1")
+                .propose(FIRST, EventTable.deletion(List.of(ofAnotherTerm)), TIMEOUT, Routing.FORWARD));
         assertThat(hidden().get(0).events()).isEqualTo(1);
-        cluster.await(cluster.stage.host("h1").propose(FIRST, EventTable.deletion(List.of(receipt)), TIMEOUT));
+        cluster.await(cluster.stage
+                .host("h1")
+                .propose(FIRST, EventTable.deletion(List.of(receipt)), TIMEOUT, Routing.FORWARD));
         assertThat(hidden().get(0).events()).isZero();
     }
 

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
+import io.flotilla.Routing;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.shards.Scripts.Script;
 import io.flotilla.shards.client.ShardCalls;
@@ -180,7 +181,7 @@ class MessageFaultsTest extends ScriptedCluster {
                 new Step.ForgetReleases(1).encode(),
                 Opcode.RENEW.toBytes(),
                 Opcode.FIRE.writer().number(1).toBytes())) {
-            assertThatThrownBy(() -> cluster.await(ops.propose(FIRST, command, TIMEOUT)))
+            assertThatThrownBy(() -> cluster.await(ops.propose(FIRST, command, TIMEOUT, Routing.FORWARD)))
                     .hasCauseInstanceOf(FlotillaException.PermissionDenied.class);
         }
     }

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.Routing;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.shards.client.ShardCalls;
 import io.flotilla.shards.format.Envelope;
@@ -95,7 +96,7 @@ class ShardRepairTest extends ShardFaults {
         Shards shards = cluster.on("h1");
         cluster.await(shards.propose(bytes("a"), bytes("1,"), TIMEOUT));
 
-        cluster.await(host("h1").propose(FIRST, Envelope.user(bytes("a"), bytes("2,")), TIMEOUT));
+        cluster.await(host("h1").propose(FIRST, Envelope.user(bytes("a"), bytes("2,")), TIMEOUT, Routing.FORWARD));
 
         assertThat(cluster.read(shards, "a")).isEqualTo("1,");
     }

@@ -9,6 +9,7 @@ import io.flotilla.GroupCaller;
 import io.flotilla.GroupInfo;
 import io.flotilla.GroupState;
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.rocksdb.RocksDbMetric;
@@ -416,7 +417,7 @@ final class ShardRun {
 
     private void resend(Sent sent) {
         if (!cluster.up().isEmpty()) {
-            var unused = stage.host(pick(cluster.up())).propose(sent.group, sent.command, SHORT);
+            var unused = stage.host(pick(cluster.up())).propose(sent.group, sent.command, SHORT, Routing.FORWARD);
         }
     }
 

@@ -10,6 +10,7 @@ import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
+import io.flotilla.Routing;
 import io.flotilla.shards.format.BackupHolds;
 import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.Opcode;
@@ -100,7 +101,8 @@ class ShardsTest {
                 garbage[0] = (byte) (2 + i % 36);
             }
             long group = Shards.MAP_GROUP + i / 200;
-            byte[] answer = cluster.await(host.propose(group, garbage, TIMEOUT)).data();
+            byte[] answer = cluster.await(host.propose(group, garbage, TIMEOUT, Routing.FORWARD))
+                    .data();
             cluster.await(host.query(group, garbage, TIMEOUT));
             // A random step can be well formed, and only a host can send it.
             assertThat(answer).isNotNull();
@@ -108,8 +110,9 @@ class ShardsTest {
 
         assertThat(cluster.stage.hosts().values())
                 .allMatch(each -> each.health().ready());
-        assertThatThrownBy(() -> Envelope.open(cluster.await(host.propose(FIRST, new byte[] {1, 9}, TIMEOUT))
-                        .data()))
+        assertThatThrownBy(() ->
+                        Envelope.open(cluster.await(host.propose(FIRST, new byte[] {1, 9}, TIMEOUT, Routing.FORWARD))
+                                .data()))
                 .hasMessageContaining("only through Shards");
         write(shards, "a", "1,");
     }
@@ -139,8 +142,8 @@ class ShardsTest {
                 shards.confirmSurvivors(List.of("h1"), TIMEOUT),
                 web.endPosition(FIRST, TIMEOUT),
                 web.query(FIRST, Opcode.PAGE.toBytes(), TIMEOUT),
-                web.propose(FIRST, new Step.Fence(99).encode(), TIMEOUT),
-                web.propose(Shards.MAP_GROUP, Opcode.REPLACE.toBytes(), TIMEOUT))) {
+                web.propose(FIRST, new Step.Fence(99).encode(), TIMEOUT, Routing.FORWARD),
+                web.propose(Shards.MAP_GROUP, Opcode.REPLACE.toBytes(), TIMEOUT, Routing.FORWARD))) {
             assertThatThrownBy(() -> cluster.await(call)).hasCauseInstanceOf(FlotillaException.PermissionDenied.class);
         }
         Shards admin = Shards.of(cluster.client("ops"), cluster.scheduler);

@@ -6,6 +6,7 @@ import static io.flotilla.shards.ShardStage.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.Routing;
 import io.flotilla.placement.Placement;
 import io.flotilla.shards.format.Survivors;
 import java.time.Duration;
@@ -66,7 +67,8 @@ class SurvivorsTest extends ShardFaults {
                 .isTrue();
 
         repairRegistry();
-        cluster.await(host("h1").propose(Shards.MAP_GROUP, new Survivors(1, HOSTS).command(), TIMEOUT));
+        cluster.await(
+                host("h1").propose(Shards.MAP_GROUP, new Survivors(1, HOSTS).command(), TIMEOUT, Routing.FORWARD));
         cluster.stage.runFor(10_000);
 
         assertWaitsForNames();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
@@ -52,7 +53,7 @@ class BootstrapConflictTest {
         assertThat(stage.runUntil(() -> host.info(1).role().equals("failed"), 10_000))
                 .as(host.status())
                 .isTrue();
-        assertThat(sim.failure(host.propose(1, new byte[1], TIMEOUT)))
+        assertThat(sim.failure(host.propose(1, new byte[1], TIMEOUT, Routing.FORWARD)))
                 .isInstanceOf(FlotillaException.Unavailable.class)
                 .hasMessageContaining("{3=h3}")
                 .hasMessageContaining("{1=h1, 2=h2, 3=h3}");

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.NodeHost;
 import io.flotilla.ReplicaRole;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
@@ -56,7 +57,7 @@ class EditedMembersTest {
     }
 
     private void assertWaits(int host, String reason) {
-        assertThat(fleet.failure(fleet.host(host).propose(1, COMMAND, Fleet.MEDIUM)))
+        assertThat(fleet.failure(fleet.host(host).propose(1, COMMAND, Fleet.MEDIUM, Routing.FORWARD)))
                 .hasMessageContaining(reason)
                 .hasMessageContaining("addMember");
         assertThat(fleet.host(host).info(1).replicaRole()).isEqualTo(ReplicaRole.WAITING);
@@ -74,7 +75,7 @@ class EditedMembersTest {
         assertThatThrownBy(() -> bootstrap(1, MEMBERS, 1)).hasMessageContaining("addMember");
 
         awaitDeleted(2, 3);
-        assertThat(fleet.failure(fleet.host(2).propose(1, COMMAND, Fleet.MEDIUM)))
+        assertThat(fleet.failure(fleet.host(2).propose(1, COMMAND, Fleet.MEDIUM, Routing.FORWARD)))
                 .hasMessageContaining("{1=h1}")
                 .hasMessageContaining("{1=h1, 2=h2, 3=h3}")
                 .hasMessageContaining("addMember");
@@ -94,16 +95,17 @@ class EditedMembersTest {
     void bootstrapWaitsForEachSparseIdOfAHostThatIsDown() {
         open(1);
         LongStream.rangeClosed(1, 1_100).forEach(i -> bootstrap(10 * i, ALONE, 1));
-        fleet.await(fleet.host(1).propose(11_000, COMMAND, TIMEOUT));
+        fleet.await(fleet.host(1).propose(11_000, COMMAND, TIMEOUT, Routing.FORWARD));
         open(2, 3);
         stage.runFor(2_000);
         fleet.crash(1);
         bootstrap(11_000, MEMBERS, 2, 3);
         bootstrap(10_995, MEMBERS, 2, 3);
 
-        assertThat(fleet.failure(fleet.host(2).propose(11_000, COMMAND, Fleet.MEDIUM)))
+        assertThat(fleet.failure(fleet.host(2).propose(11_000, COMMAND, Fleet.MEDIUM, Routing.FORWARD)))
                 .hasMessageContaining("host h1 had another group 11000");
-        assertThat(fleet.await(fleet.host(2).propose(10_995, COMMAND, TIMEOUT)).value())
+        assertThat(fleet.await(fleet.host(2).propose(10_995, COMMAND, TIMEOUT, Routing.FORWARD))
+                        .value())
                 .isEqualTo(1);
     }
 
@@ -205,7 +207,7 @@ class EditedMembersTest {
         assertWaits(3, "host h1 had another group 1");
 
         bootstrap(2, MEMBERS, 2, 3);
-        fleet.await(fleet.host(2).propose(2, COMMAND, TIMEOUT));
+        fleet.await(fleet.host(2).propose(2, COMMAND, TIMEOUT, Routing.FORWARD));
 
         fleet.start(1);
         fleet.until(() ->
@@ -236,7 +238,7 @@ class EditedMembersTest {
         stage.runFor(20_000);
         bootstrap(3, MEMBERS, 1, 2); // h1 starts the first election of this id at once
 
-        fleet.await(fleet.host(1).propose(3, COMMAND, Fleet.SHORT));
+        fleet.await(fleet.host(1).propose(3, COMMAND, Fleet.SHORT, Routing.FORWARD));
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.Groups;
 import io.flotilla.Outcome;
 import io.flotilla.RecordedReplica;
+import io.flotilla.Routing;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.model.GroupFeatures;
@@ -44,7 +45,9 @@ class GroupLifeCycleTest {
             assertThat(host.info().groups()).isEmpty();
             assertThat(fleet.stage.snapshots(name).names()).isEmpty();
             fleet.assertFails(
-                    host.propose(1, COMMAND, TIMEOUT), FlotillaException.GroupDestroyed.class, Outcome.NOT_APPLIED);
+                    host.propose(1, COMMAND, TIMEOUT, Routing.FORWARD),
+                    FlotillaException.GroupDestroyed.class,
+                    Outcome.NOT_APPLIED);
         });
         assertThatThrownBy(() -> fleet.create(1, 3)).isInstanceOf(FlotillaException.GroupDestroyed.class);
     }
@@ -121,7 +124,8 @@ class GroupLifeCycleTest {
                         file,
                         fleet.disk(host, 2).factory()));
 
-        assertThat(fleet.await(fleet.host(4).propose(2, COMMAND, TIMEOUT)).value())
+        assertThat(fleet.await(fleet.host(4).propose(2, COMMAND, TIMEOUT, Routing.FORWARD))
+                        .value())
                 .isEqualTo(2);
         fleet.restart(4);
         assertThat(fleet.await(fleet.host(4).read(2, "count", TIMEOUT))).isEqualTo(2L);

@@ -5,6 +5,7 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.InitialData;
+import io.flotilla.Routing;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
@@ -24,7 +25,8 @@ class ImportedMemberTest {
     private final Fleet fleet = new Fleet(StateMachineKind.IN_MEMORY).create(1, 3);
 
     private long write(int host) {
-        return fleet.await(fleet.host(host).propose(2, COMMAND, TIMEOUT)).value();
+        return fleet.await(fleet.host(host).propose(2, COMMAND, TIMEOUT, Routing.FORWARD))
+                .value();
     }
 
     private boolean hasReplica(int host) {

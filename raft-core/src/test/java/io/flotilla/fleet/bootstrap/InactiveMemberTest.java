@@ -6,6 +6,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.ReplicaRole;
+import io.flotilla.Routing;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.model.MemberSpec;
@@ -36,7 +37,8 @@ class InactiveMemberTest {
     }
 
     private long write(int host) {
-        return fleet.await(fleet.host(host).propose(2, COMMAND, TIMEOUT)).value();
+        return fleet.await(fleet.host(host).propose(2, COMMAND, TIMEOUT, Routing.FORWARD))
+                .value();
     }
 
     private boolean hasReplica(int host) {

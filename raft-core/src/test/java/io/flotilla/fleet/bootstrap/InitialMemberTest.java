@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
 import io.flotilla.RecordedReplica;
+import io.flotilla.Routing;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.model.Member;
@@ -49,7 +50,8 @@ class InitialMemberTest {
     }
 
     private long write(int host, long group) {
-        return fleet.await(fleet.host(host).propose(group, COMMAND, TIMEOUT)).value();
+        return fleet.await(fleet.host(host).propose(group, COMMAND, TIMEOUT, Routing.FORWARD))
+                .value();
     }
 
     private List<Long> groupsOn(int host) {
@@ -94,7 +96,7 @@ class InitialMemberTest {
         fleet.await(fleet.host(3).ready(2, TIMEOUT));
         fleet.await(fleet.host(1).transferLeadership(2, 3, TIMEOUT));
         for (int i = 0; i < 3; i++) { // the new member gets the initial membership in a message of its own
-            fleet.await(fleet.host(3).propose(2, new byte[900_000], TIMEOUT));
+            fleet.await(fleet.host(3).propose(2, new byte[900_000], TIMEOUT, Routing.FORWARD));
         }
 
         Membership members = fleet.await(fleet.host(1).addMember(2, "h4", "", TIMEOUT));

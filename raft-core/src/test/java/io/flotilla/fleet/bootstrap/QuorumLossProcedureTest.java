@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.NodeHost;
 import io.flotilla.RepairPlan;
+import io.flotilla.Routing;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
@@ -157,7 +158,7 @@ class QuorumLossProcedureTest {
 
     private long write(String hostId) {
         sim.await(stage.host(hostId).ready(groupId, timeout));
-        return sim.await(stage.host(hostId).propose(groupId, Fleet.COMMAND, timeout))
+        return sim.await(stage.host(hostId).propose(groupId, Fleet.COMMAND, timeout, Routing.FORWARD))
                 .value();
     }
 }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
+import io.flotilla.Routing;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.statemachine.StateMachineKind;
@@ -35,7 +36,7 @@ class SoleMemberTest {
 
         fleet.stage.start("h1").startReplica(alone(1), fleet.factory("h1", 1));
         var early = fleet.host(1)
-                .propose(1, COMMAND, TIMEOUT)
+                .propose(1, COMMAND, TIMEOUT, Routing.FORWARD)
                 .handle((result, failure) -> result == null ? 0 : result.value());
 
         assertThat(fleet.await(early)).as("the count of an empty group").isNotEqualTo(1);
@@ -62,7 +63,8 @@ class SoleMemberTest {
         NodeHost wiped = fleet.stage.start("h1");
         wiped.startReplica(alone(1), CounterMachine.factory());
 
-        assertThat(fleet.failure(wiped.propose(1, COMMAND, Fleet.MEDIUM))).isInstanceOf(FlotillaException.class);
+        assertThat(fleet.failure(wiped.propose(1, COMMAND, Fleet.MEDIUM, Routing.FORWARD)))
+                .isInstanceOf(FlotillaException.class);
         assertThat(wiped.status()).doesNotContain("second cluster");
         assertThat(wiped.groups().recorded()).as("it waits until it may ask").hasSize(joining ? 0 : 1);
     }

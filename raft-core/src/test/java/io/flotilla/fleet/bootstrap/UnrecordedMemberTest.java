@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.FlotillaException;
 import io.flotilla.InitialData;
 import io.flotilla.Outcome;
+import io.flotilla.Routing;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
@@ -63,7 +64,7 @@ class UnrecordedMemberTest {
         fleet.rebuild(3);
         bootstrap(1, 2, 3);
         fleet.await(fleet.host(1).transferLeadership(2, 1, TIMEOUT));
-        fleet.await(fleet.host(3).propose(2, COMMAND, TIMEOUT));
+        fleet.await(fleet.host(3).propose(2, COMMAND, TIMEOUT, Routing.FORWARD));
         fleet.crash(3);
         fleet.await(fleet.host(1).transferLeadership(2, 2, TIMEOUT));
         if (host == 5) {
@@ -80,7 +81,7 @@ class UnrecordedMemberTest {
         joinAndLeadWhileH3IsDown(4);
         fleet.start(3);
         fleet.start(5);
-        fleet.await(fleet.host(3).propose(2, COMMAND, TIMEOUT));
+        fleet.await(fleet.host(3).propose(2, COMMAND, TIMEOUT, Routing.FORWARD));
         fleet.stage.runFor(5_000);
 
         Throwable failure = failureOf(fleet.host(4).addMember(2, "h5", "", TIMEOUT));
@@ -150,7 +151,7 @@ class UnrecordedMemberTest {
         fleet.stage.configure((host, config) -> config.resolver(group -> null));
         fleet.restart(3);
         bootstrap(1, 2);
-        fleet.await(fleet.host(1).propose(2, COMMAND, TIMEOUT));
+        fleet.await(fleet.host(1).propose(2, COMMAND, TIMEOUT, Routing.FORWARD));
 
         Throwable failure = failureOf(fleet.host(1).addMember(2, "h3", "", TIMEOUT));
         bootstrap(3);

@@ -11,6 +11,7 @@ import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
 import io.flotilla.FlotillaException.InvalidRequest;
 import io.flotilla.FlotillaException.PermissionDenied;
+import io.flotilla.Routing;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.placement.Placement;
 import io.flotilla.sim.ClientProcess;
@@ -40,7 +41,10 @@ class ClientAccessTest {
         ClusterClient web = service.named("web");
         ClusterClient ops = service.named("ops");
 
-        assertFailsAtOnce(report.propose(1, COMMAND, TIMEOUT), PermissionDenied.class, "report needs the role writer");
+        assertFailsAtOnce(
+                report.propose(1, COMMAND, TIMEOUT, Routing.FORWARD),
+                PermissionDenied.class,
+                "report needs the role writer");
         assertFailsAtOnce(report.sessions().propose(1, COMMAND, TIMEOUT), PermissionDenied.class, "role writer");
         assertFailsAtOnce(web.call("stop", COMMAND, TIMEOUT), PermissionDenied.class, "role admin for CALL stop");
         assertThat(service.write(web)).isEqualTo(1);
@@ -66,7 +70,10 @@ class ClientAccessTest {
                 .startClient("h5", "other", List.of("h1:1", "h2:1"), config -> {})
                 .client();
 
-        assertFailsAtOnce(client.propose(1, COMMAND, TIMEOUT), InvalidRequest.class, "deployment sim, not other");
+        assertFailsAtOnce(
+                client.propose(1, COMMAND, TIMEOUT, Routing.FORWARD),
+                InvalidRequest.class,
+                "deployment sim, not other");
     }
 
     @Test
@@ -96,7 +103,7 @@ class ClientAccessTest {
         service.write(web);
         long lastIndex = fleet.host(1).info(1).lastIndex();
 
-        assertFailsAtOnce(web.propose(1, new byte[1], TIMEOUT), InvalidRequest.class, "not an order");
+        assertFailsAtOnce(web.propose(1, new byte[1], TIMEOUT, Routing.FORWARD), InvalidRequest.class, "not an order");
         assertFailsAtOnce(web.sessions().propose(1, new byte[200_000], TIMEOUT), InvalidRequest.class, "not an order");
         assertThat(fleet.host(1).info(1).lastIndex()).isEqualTo(lastIndex);
         assertThat(service.write(web)).isEqualTo(2);
@@ -133,7 +140,10 @@ class ClientAccessTest {
         fleet.await(fleet.host(1).ready(Placement.METADATA_GROUP, TIMEOUT));
         long metadata = Placement.METADATA_GROUP;
 
-        assertFailsAtOnce(service.named("ops").propose(metadata, COMMAND, TIMEOUT), PermissionDenied.class, "metadata");
+        assertFailsAtOnce(
+                service.named("ops").propose(metadata, COMMAND, TIMEOUT, Routing.FORWARD),
+                PermissionDenied.class,
+                "metadata");
         assertFailsAtOnce(service.named("web").query(metadata, COMMAND, TIMEOUT), PermissionDenied.class, "role admin");
     }
 
@@ -148,7 +158,9 @@ class ClientAccessTest {
         Fleet.HOSTS.forEach(host -> process.network().setCut(host, true));
 
         mixed.fleet.assertFails(
-                process.client().propose(metadata, COMMAND, TIMEOUT), PermissionDenied.class, NOT_APPLIED);
+                process.client().propose(metadata, COMMAND, TIMEOUT, Routing.FORWARD),
+                PermissionDenied.class,
+                NOT_APPLIED);
         mixed.fleet.assertFails(
                 process.client().query(metadata, new byte[0], TIMEOUT), PermissionDenied.class, NOT_APPLIED);
     }

@@ -18,6 +18,7 @@ import io.flotilla.LogEntry;
 import io.flotilla.LogPosition;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
 import io.flotilla.client.SessionCommand;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.RecordingSubscriber;
@@ -45,7 +46,9 @@ class ClientCallsTest {
         Codec<String> text = Codec.of((value, out) -> out.writeUTF(value), in -> in.readUTF());
         long count = 0;
         for (GroupCaller caller : List.of(client, fleet.host(2), fleet.host(4))) {
-            assertThat(fleet.await(caller.propose(1, COMMAND, TIMEOUT)).value()).isEqualTo(++count);
+            assertThat(fleet.await(caller.propose(1, COMMAND, TIMEOUT, Routing.FORWARD))
+                            .value())
+                    .isEqualTo(++count);
             var typed = GroupClient.of(caller, 1, new GroupCodec<>(text, text, text));
             assertThat(fleet.await(typed.proposeExactlyOnce("order", TIMEOUT)).result())
                     .isEqualTo("order");
@@ -67,7 +70,7 @@ class ClientCallsTest {
     @Test
     void plainProposalsKeepTheirOrder() {
         List<CompletableFuture<ProposalResult>> results = IntStream.range(0, 3_000)
-                .mapToObj(i -> client.propose(1, new byte[2_000], TIMEOUT))
+                .mapToObj(i -> client.propose(1, new byte[2_000], TIMEOUT, Routing.FORWARD))
                 .toList();
         for (int i = 0; i < results.size(); i++) {
             assertThat(fleet.await(results.get(i)).value()).isEqualTo(i + 1);
@@ -80,7 +83,9 @@ class ClientCallsTest {
         new Random(1).nextBytes(large);
         var subscriber = new RecordingSubscriber<>(client.subscribe(1, LogPosition.START), Long.MAX_VALUE);
 
-        assertThat(fleet.await(client.propose(1, large, TIMEOUT)).data()).isEqualTo(large);
+        assertThat(fleet.await(client.propose(1, large, TIMEOUT, Routing.FORWARD))
+                        .data())
+                .isEqualTo(large);
         assertThat(fleet.await(client.query(1, large, TIMEOUT))).isEqualTo(large);
         fleet.until(() -> !subscriber.items.isEmpty());
         assertThat(subscriber.items.get(0).command()).isEqualTo(large);
@@ -88,7 +93,7 @@ class ClientCallsTest {
 
     @Test
     void serverRefusesACommandAboveItsOwnLimit() {
-        Throwable failure = fleet.failure(client.propose(1, new byte[MAX_BYTES + 1], TIMEOUT));
+        Throwable failure = fleet.failure(client.propose(1, new byte[MAX_BYTES + 1], TIMEOUT, Routing.FORWARD));
 
         assertThat(failure).isInstanceOf(FlotillaException.PayloadTooBig.class).hasMessageContaining("" + MAX_BYTES);
         assertThat(service.write(client)).isEqualTo(1);
@@ -98,13 +103,19 @@ class ClientCallsTest {
     void unknownAndDestroyedGroupsFailAtOnce() {
         service.startLastHost();
         fleet.create(2, 3);
-        fleet.await(client.propose(2, COMMAND, TIMEOUT));
+        fleet.await(client.propose(2, COMMAND, TIMEOUT, Routing.FORWARD));
         fleet.await(fleet.host(1).groups().destroy(2, TIMEOUT));
         service.stage.runFor(1_000);
         long startMs = service.stage.nowMs();
 
-        fleet.assertFails(client.propose(2, COMMAND, TIMEOUT), FlotillaException.GroupDestroyed.class, NOT_APPLIED);
-        fleet.assertFails(client.propose(3, COMMAND, TIMEOUT), FlotillaException.UnknownGroup.class, NOT_APPLIED);
+        fleet.assertFails(
+                client.propose(2, COMMAND, TIMEOUT, Routing.FORWARD),
+                FlotillaException.GroupDestroyed.class,
+                NOT_APPLIED);
+        fleet.assertFails(
+                client.propose(3, COMMAND, TIMEOUT, Routing.FORWARD),
+                FlotillaException.UnknownGroup.class,
+                NOT_APPLIED);
         assertThat(service.stage.nowMs() - startMs).isLessThan(4_000);
     }
 
@@ -154,7 +165,7 @@ class ClientCallsTest {
         service.write(client);
         SessionCommand prepared = fleet.await(client.sessions().prepare(1, COMMAND, TIMEOUT));
         var subscriber = new RecordingSubscriber<>(client.subscribe(1, LogPosition.ofIndex(1_000)), 1);
-        var waiting = client.propose(99, COMMAND, TIMEOUT);
+        var waiting = client.propose(99, COMMAND, TIMEOUT, Routing.FORWARD);
         long lastIndex = fleet.host(1).info(1).lastIndex();
 
         client.close();

@@ -5,6 +5,7 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.LogPosition;
+import io.flotilla.Routing;
 import io.flotilla.codec.ClientProtocol;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.LogFetch;
@@ -23,7 +24,7 @@ class ClientFetchFloodTest {
         Service service =
                 new Service((host, config) -> config.engine(EngineConfig.DEFAULT.withMaxBytesInMemory(256 << 20)));
         Fleet fleet = service.fleet.create(2, 1);
-        fleet.await(fleet.host(1).propose(2, COMMAND, TIMEOUT));
+        fleet.await(fleet.host(1).propose(2, COMMAND, TIMEOUT, Routing.FORWARD));
         RawClient raw = new RawClient(service);
         byte[] fetch = new LogFetch(1, LogPosition.ofIndex(1_000), 60_000, 1, LogFetch.Format.INDEX).encode();
         HostRequest[] frame = new HostRequest[ClientProtocol.MAX_REQUESTS_PER_FRAME];

@@ -9,6 +9,7 @@ import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
 import io.flotilla.LogPosition;
 import io.flotilla.Outcome;
+import io.flotilla.Routing;
 import io.flotilla.codec.ClientProtocol;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.LogFetch;
@@ -81,7 +82,8 @@ class ClientIsolationTest {
         assertThat(service.gauge(1, "client_bytes")).isBetween(MEMORY_BYTES / 2L, (long) MEMORY_BYTES);
 
         assertThat(service.write(other)).isEqualTo(2);
-        assertThat(fleet.await(other.propose(1, new byte[500_000], TIMEOUT)).data())
+        assertThat(fleet.await(other.propose(1, new byte[500_000], TIMEOUT, Routing.FORWARD))
+                        .data())
                 .hasSize(500_000);
         assertThat(service.count(service.named("late"))).isEqualTo(3);
     }
@@ -102,7 +104,9 @@ class ClientIsolationTest {
 
         byte[] large = new byte[200_000];
         assertThat(fleet.await(client.query(1, large, TIMEOUT))).isEqualTo(large);
-        assertThat(fleet.await(client.propose(1, large, TIMEOUT)).data()).isEqualTo(large);
+        assertThat(fleet.await(client.propose(1, large, TIMEOUT, Routing.FORWARD))
+                        .data())
+                .isEqualTo(large);
         assertThat(fleet.await(client.call(server, "echo", large, TIMEOUT))).isEqualTo(large);
     }
 

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
 import io.flotilla.LogPosition;
+import io.flotilla.Routing;
 import io.flotilla.codec.ClientProtocol;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
@@ -36,7 +37,7 @@ class ClientLimitsTest {
                 .toList();
         service.stage.runFor(1_000);
 
-        fleet.await(client.propose(1, COMMAND, SHORT));
+        fleet.await(client.propose(1, COMMAND, SHORT, Routing.FORWARD));
 
         service.stage.runFor(1_000);
         assertThat(subscribers).allMatch(subscriber -> subscriber.items.size() == 1);
@@ -50,7 +51,7 @@ class ClientLimitsTest {
         }
         List.of(2, 3, 4).forEach(fleet::crash);
         for (long group = 2; group < 2 + groups; group++) {
-            var unused = client.propose(group, COMMAND, Fleet.LONG);
+            var unused = client.propose(group, COMMAND, Fleet.LONG, Routing.FORWARD);
         }
 
         for (int i = 0; i < 10; i++) {

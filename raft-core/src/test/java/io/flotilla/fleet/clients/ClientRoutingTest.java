@@ -9,6 +9,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.ReplicaRole;
+import io.flotilla.Routing;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.sim.ClientNetwork;
@@ -83,7 +84,7 @@ class ClientRoutingTest {
         ClusterClient client = process.client();
         service.write(client);
         process.network().setReading(false);
-        var plain = client.propose(1, COMMAND, TIMEOUT);
+        var plain = client.propose(1, COMMAND, TIMEOUT, Routing.FORWARD);
         var inSession = client.sessions().propose(1, COMMAND, TIMEOUT);
         var read = client.query(1, Service.COUNT, TIMEOUT);
         stage.runFor(200);
@@ -104,8 +105,8 @@ class ClientRoutingTest {
         List.of("h2", "h3", "h4").forEach(host -> process.network().setCut(host, true));
         service.write(process.client());
         process.network().setCut("h1", true);
-        var first = process.client().propose(1, new byte[700_000], TIMEOUT);
-        var halfSent = process.client().propose(1, new byte[700_000], TIMEOUT);
+        var first = process.client().propose(1, new byte[700_000], TIMEOUT, Routing.FORWARD);
+        var halfSent = process.client().propose(1, new byte[700_000], TIMEOUT, Routing.FORWARD);
         stage.runFor(2_000);
 
         process.network().setCut("h1", false);
@@ -120,7 +121,7 @@ class ClientRoutingTest {
         ClusterClient client = service.start("h1:1").client();
         List<CompletableFuture<ProposalResult>> results = new ArrayList<>();
         for (int i = 0; i < 600; i++) {
-            results.add(client.propose(1, COMMAND, TIMEOUT));
+            results.add(client.propose(1, COMMAND, TIMEOUT, Routing.FORWARD));
             if (i % 100 == 50) {
                 var unused = fleet.host(1).transferLeadership(1, 1 + (i / 100 + 1) % 3, TIMEOUT);
             }
@@ -172,7 +173,8 @@ class ClientRoutingTest {
         process.network().setCut("h1", true);
 
         assertThat(service.write(process.client())).isEqualTo(2);
-        assertThat(fleet.await(process.client().propose(1, COMMAND, TIMEOUT)).value())
+        assertThat(fleet.await(process.client().propose(1, COMMAND, TIMEOUT, Routing.FORWARD))
+                        .value())
                 .isEqualTo(3);
         assertThat(fleet.leaderOf(1, 2)).isEqualTo(1);
     }
@@ -211,8 +213,8 @@ class ClientRoutingTest {
     void callsWaitForAClusterThatIsDownAndNameTheOutage() {
         IntStream.rangeClosed(1, 4).forEach(fleet::crash);
         ClientProcess process = service.start("h1:1", "h2:1");
-        var early = process.client().propose(1, COMMAND, Duration.ofSeconds(1));
-        var patient = process.client().propose(1, COMMAND, Fleet.LONG);
+        var early = process.client().propose(1, COMMAND, Duration.ofSeconds(1), Routing.FORWARD);
+        var patient = process.client().propose(1, COMMAND, Fleet.LONG, Routing.FORWARD);
 
         assertThat(fleet.failure(early)).hasMessageContaining("h2:1: connection refused");
         fleet.assertFails(early, FlotillaException.DeadlineExceeded.class, Outcome.NOT_APPLIED);
@@ -230,11 +232,11 @@ class ClientRoutingTest {
         fleet.crash(2);
         fleet.crash(3);
         for (int i = 0; i < 400; i++) {
-            var unused = client.propose(1, new byte[50_000], TIMEOUT);
+            var unused = client.propose(1, new byte[50_000], TIMEOUT, Routing.FORWARD);
         }
 
         for (int i = 0; i < 30; i++) {
-            fleet.await(client.propose(2, new byte[50_000], Fleet.SHORT));
+            fleet.await(client.propose(2, new byte[50_000], Fleet.SHORT, Routing.FORWARD));
             stage.runFor(100);
         }
     }
@@ -245,7 +247,7 @@ class ClientRoutingTest {
         service.write(process.client());
         stage.runFor(1_000);
         long dials = process.network().dials();
-        var pending = process.client().propose(1, COMMAND, Duration.ofMinutes(5));
+        var pending = process.client().propose(1, COMMAND, Duration.ofMinutes(5), Routing.FORWARD);
 
         stage.sleep(60_000);
 

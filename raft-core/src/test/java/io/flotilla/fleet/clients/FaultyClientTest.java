@@ -5,6 +5,7 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.ClusterClient;
+import io.flotilla.Routing;
 import io.flotilla.codec.ClientProtocol;
 import io.flotilla.codec.FrameType;
 import io.flotilla.codec.GroupCall;
@@ -39,7 +40,8 @@ class FaultyClientTest {
     @AfterEach
     void othersAreServedAndNothingStays() {
         assertThat(service.write(bystander)).isPositive();
-        assertThat(fleet.await(fleet.host(2).propose(1, COMMAND, TIMEOUT)).term())
+        assertThat(fleet.await(fleet.host(2).propose(1, COMMAND, TIMEOUT, Routing.FORWARD))
+                        .term())
                 .isEqualTo(fleet.host(1).leader(1).term());
         bystander.close();
         service.stage.runFor(45_000);
@@ -87,7 +89,7 @@ class FaultyClientTest {
             }
         }
         for (int i = 0; i < 50; i++) {
-            fleet.await(bystander.propose(1, COMMAND, Fleet.SHORT));
+            fleet.await(bystander.propose(1, COMMAND, Fleet.SHORT, Routing.FORWARD));
             assertThat(service.gauge(1, "client_bytes")).isLessThan(MEMORY_BYTES);
         }
 

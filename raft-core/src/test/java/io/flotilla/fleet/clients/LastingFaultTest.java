@@ -130,15 +130,16 @@ class LastingFaultTest {
         fleet.crash(2);
         fleet.crash(3);
         stage.runFor(5_000);
-        assertThat(fleet.failure(client.propose(1, COMMAND, TIMEOUT))).isNotNull();
+        assertThat(fleet.failure(client.propose(1, COMMAND, TIMEOUT, Routing.FORWARD)))
+                .isNotNull();
         stage.runFor(10_000);
         fleet.start(2);
         stage.runFor(5_000);
 
-        var unused = client.propose(1, COMMAND, Duration.ofMillis(50));
+        var unused = client.propose(1, COMMAND, Duration.ofMillis(50), Routing.FORWARD);
         stage.runFor(1_000);
 
-        assertThat(fleet.failure(client.propose(1, COMMAND, Duration.ofMillis(50))))
+        assertThat(fleet.failure(client.propose(1, COMMAND, Duration.ofMillis(50), Routing.FORWARD)))
                 .isNull();
     }
 
@@ -218,7 +219,7 @@ class LastingFaultTest {
     private void awaitAnotherLeader() {
         fleet.poll(
                 () -> {
-                    var unused = fleet.host(2).propose(1, COMMAND, Fleet.SHORT);
+                    var unused = fleet.host(2).propose(1, COMMAND, Fleet.SHORT, Routing.FORWARD);
                     return fleet.leaderOf(1, 2) > 1;
                 },
                 30_000);

@@ -10,6 +10,7 @@ import io.flotilla.LogPosition;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.ReplicaResolver;
+import io.flotilla.Routing;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.RecordingSubscriber;
 import io.flotilla.sim.Stage;
@@ -48,7 +49,7 @@ class MissingGroupTest {
     void timeoutNamesTheHostThatCouldHaveTheGroup() {
         ClusterClient client = service.start("h1:1").client();
 
-        assertThat(fleet.failure(client.propose(7, COMMAND, TIMEOUT)))
+        assertThat(fleet.failure(client.propose(7, COMMAND, TIMEOUT, Routing.FORWARD)))
                 .isInstanceOf(FlotillaException.DeadlineExceeded.class)
                 .hasMessageContaining("h5 is not connected");
     }
@@ -69,7 +70,7 @@ class MissingGroupTest {
         }));
         IntStream.rangeClosed(1, 4).forEach(fleet::restart);
         service.startLastHost();
-        var write = service.start("h1:1").client().propose(7, COMMAND, Fleet.LONG);
+        var write = service.start("h1:1").client().propose(7, COMMAND, Fleet.LONG, Routing.FORWARD);
         stage.runFor(10_000);
         assertThat(write).isNotDone();
 

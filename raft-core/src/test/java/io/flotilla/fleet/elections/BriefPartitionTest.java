@@ -7,6 +7,7 @@ import static io.flotilla.fleet.Fleet.limits;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.fleet.Fleet;
 import java.util.List;
@@ -45,14 +46,14 @@ class BriefPartitionTest {
         NodeHost host = groups.stage.host("h1");
         for (int i = 0; i < 2; i++) {
             groups.ids().forEach(group -> {
-                var unused = host.propose(group, COMMAND, TIMEOUT);
+                var unused = host.propose(group, COMMAND, TIMEOUT, Routing.FORWARD);
             });
             groups.stage.runFor(2_000);
         }
         groups.stage.setDelays(20);
         List<? extends CompletableFuture<?>> writes = groups.ids()
                 .filter(group -> group % 30 == 0)
-                .mapToObj(group -> host.propose(group, COMMAND, TIMEOUT))
+                .mapToObj(group -> host.propose(group, COMMAND, TIMEOUT, Routing.FORWARD))
                 .toList();
         groups.stage.runFor(5);
 

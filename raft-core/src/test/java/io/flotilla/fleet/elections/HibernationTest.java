@@ -10,6 +10,7 @@ import io.flotilla.LeaderInfo;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.ReplicaRole;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
@@ -63,7 +64,7 @@ class HibernationTest {
         assertThat(fleet.host(2).info(1).firstIndex())
                 .isGreaterThan(fleet.host(2).info(1).lastIndex());
 
-        assertThat(fleet.await(fleet.host(caller).propose(1, COMMAND, Duration.ofMillis(20)))
+        assertThat(fleet.await(fleet.host(caller).propose(1, COMMAND, Duration.ofMillis(20), Routing.FORWARD))
                         .value())
                 .isEqualTo(2);
 
@@ -104,7 +105,7 @@ class HibernationTest {
                             CounterMachine.factory());
         }
         fleet.stage.snapshots("h2").setFull(true);
-        IntStream.range(0, 50).forEach(i -> fleet.await(fleet.host(1).propose(2, COMMAND, TIMEOUT)));
+        IntStream.range(0, 50).forEach(i -> fleet.await(fleet.host(1).propose(2, COMMAND, TIMEOUT, Routing.FORWARD)));
         fleet.stage.runFor(5_000);
         assertThat(fleet.host(2).info(2).firstIndex()).isEqualTo(1);
 
@@ -304,7 +305,7 @@ class HibernationTest {
         assertThat(counter(2, "campaigns") - campaigns).isBetween(1L, 1_100L);
 
         List<CompletableFuture<ProposalResult>> writes = IntStream.rangeClosed(1, 20)
-                .mapToObj(i -> fleet.host(2).propose(6L * i, COMMAND, Duration.ofSeconds(1)))
+                .mapToObj(i -> fleet.host(2).propose(6L * i, COMMAND, Duration.ofSeconds(1), Routing.FORWARD))
                 .toList();
 
         writes.forEach(fleet::await);

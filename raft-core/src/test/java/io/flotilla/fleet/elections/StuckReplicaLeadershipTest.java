@@ -5,6 +5,7 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static io.flotilla.statemachine.StateMachineKind.IN_MEMORY;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.Routing;
 import io.flotilla.config.LeaderBalancing;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.placement.Placement;
@@ -90,8 +91,9 @@ class StuckReplicaLeadershipTest {
         CompletableFuture<?> transfer = duringUpdate(fleet, 1, () -> {
             awaitStuck(fleet, 1);
             for (int bytes = 1 << 19; bytes > 0; ) {
-                boolean refused =
-                        fleet.host(1).propose(1, new byte[bytes], TIMEOUT).isDone();
+                boolean refused = fleet.host(1)
+                        .propose(1, new byte[bytes], TIMEOUT, Routing.FORWARD)
+                        .isDone();
                 bytes = refused ? bytes / 2 : bytes;
             }
             fleet.stage.runFor(15_000);
@@ -115,7 +117,7 @@ class StuckReplicaLeadershipTest {
             fleet.stage.runFor(30_000);
             leader.complete(fleet.host(3).leader(1).hostId());
         });
-        var unused = fleet.host(2).propose(2, COMMAND, TIMEOUT);
+        var unused = fleet.host(2).propose(2, COMMAND, TIMEOUT, Routing.FORWARD);
         assertThat(fleet.await(leader)).isEqualTo("h3");
     }
 
@@ -144,7 +146,7 @@ class StuckReplicaLeadershipTest {
     private static <T> T duringUpdate(Fleet fleet, int host, Supplier<T> action) {
         CompletableFuture<T> result = new CompletableFuture<>();
         fleet.disk("h" + host, 1).duringNextUpdate(() -> result.complete(action.get()));
-        var unused = fleet.host(1).propose(1, COMMAND, TIMEOUT);
+        var unused = fleet.host(1).propose(1, COMMAND, TIMEOUT, Routing.FORWARD);
         return fleet.await(result);
     }
 
@@ -158,7 +160,7 @@ class StuckReplicaLeadershipTest {
         long endMs = fleet.stage.nowMs() + 1_000L * seconds;
         while (fleet.stage.nowMs() < endMs) {
             long startMs = fleet.stage.nowMs();
-            CompletableFuture<?> write = fleet.host(host).propose(1, COMMAND, Duration.ofSeconds(3));
+            CompletableFuture<?> write = fleet.host(host).propose(1, COMMAND, Duration.ofSeconds(3), Routing.FORWARD);
             fleet.until(write::isDone);
             long elapsedMs = fleet.stage.nowMs() - startMs;
             blockedMs += elapsedMs > 200 || write.isCompletedExceptionally() ? Math.max(1, elapsedMs) : 0;

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.LeaderInfo;
 import io.flotilla.ReplicaRole;
+import io.flotilla.Routing;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.model.MemberSpec;
 import java.time.Duration;
@@ -46,7 +47,7 @@ class SupportTest {
     void lostAppendOrAcknowledgementIsRepeated(boolean append) {
         LeaderInfo leader = fleet.host(2).leader(1);
         List.of("h2", "h3").forEach(other -> fleet.stage.setLoss(append ? "h1" : other, append ? other : "h1", 100));
-        CompletableFuture<?> write = fleet.host(1).propose(1, COMMAND, TIMEOUT);
+        CompletableFuture<?> write = fleet.host(1).propose(1, COMMAND, TIMEOUT, Routing.FORWARD);
         fleet.stage.runFor(20);
         fleet.stage.heal();
 
@@ -71,7 +72,7 @@ class SupportTest {
     void lostCommitIndexIsRepeated() {
         fleet.stage.setDelay("h2", "h1", 20);
         fleet.stage.setDelay("h3", "h1", 20);
-        var write = fleet.host(1).propose(1, Fleet.COMMAND, Fleet.TIMEOUT);
+        var write = fleet.host(1).propose(1, Fleet.COMMAND, Fleet.TIMEOUT, Routing.FORWARD);
         fleet.stage.runFor(10);
         fleet.stage.setLoss("h1", "h2", 100);
         assertThat(fleet.await(write).index()).isEqualTo(fleet.host(2).info(1).lastIndex());
@@ -97,9 +98,9 @@ class SupportTest {
     @Test
     void answerToOneHeartbeatDoesNotHideTheLossOfTheNext() {
         fleet.stage.setDelays(30);
-        CompletableFuture<?> first = fleet.host(1).propose(1, COMMAND, TIMEOUT);
+        CompletableFuture<?> first = fleet.host(1).propose(1, COMMAND, TIMEOUT, Routing.FORWARD);
         fleet.stage.runFor(20);
-        CompletableFuture<?> second = fleet.host(1).propose(1, COMMAND, TIMEOUT);
+        CompletableFuture<?> second = fleet.host(1).propose(1, COMMAND, TIMEOUT, Routing.FORWARD);
         fleet.await(first);
         fleet.stage.runFor(10);
         fleet.stage.setLoss("h1", "h2", 100);
@@ -148,7 +149,7 @@ class SupportTest {
     }
 
     private void writeAndWait() {
-        var unused = fleet.host(1).propose(1, COMMAND, TIMEOUT);
+        var unused = fleet.host(1).propose(1, COMMAND, TIMEOUT, Routing.FORWARD);
         fleet.stage.runFor(10);
     }
 
@@ -171,13 +172,14 @@ class SupportTest {
                 .mapToObj(group -> fleet.host(2).leader(group).replicaId())
                 .toList();
         assertThat(leaders).doesNotContain(0L).contains(1L).containsAnyOf(2L, 3L);
-        LongStream.rangeClosed(1, 12).forEach(group -> fleet.await(fleet.host(2).propose(group, COMMAND, TIMEOUT)));
+        LongStream.rangeClosed(1, 12)
+                .forEach(group -> fleet.await(fleet.host(2).propose(group, COMMAND, TIMEOUT, Routing.FORWARD)));
     }
 
     @Test
     void leaderServesReadsWhileEveryStoreIsStalled() {
         IntStream.rangeClosed(1, 3).forEach(host -> fleet.stage.hangStore("h" + host, true));
-        var unused = fleet.host(1).propose(1, COMMAND, TIMEOUT);
+        var unused = fleet.host(1).propose(1, COMMAND, TIMEOUT, Routing.FORWARD);
         fleet.stage.runFor(4_500);
 
         assertThat(fleet.await(fleet.host(1).read(1, "count", TIMEOUT))).isEqualTo(1L);

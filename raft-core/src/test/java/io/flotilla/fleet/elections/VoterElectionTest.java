@@ -5,6 +5,7 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.sim.Stage;
@@ -57,7 +58,7 @@ class VoterElectionTest {
         stage.setDelay("h1", "h2", 300);
         stage.setDelay("h3", "h2", 300);
         wanted().forEach(group -> {
-            var unused = stage.host("h2").propose(group, COMMAND, TIMEOUT);
+            var unused = stage.host("h2").propose(group, COMMAND, TIMEOUT, Routing.FORWARD);
         });
         stage.runFor(5_000);
 

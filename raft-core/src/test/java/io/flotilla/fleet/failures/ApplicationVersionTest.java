@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.ReplicaRole;
+import io.flotilla.Routing;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
@@ -276,7 +277,7 @@ class ApplicationVersionTest {
 
         fleet.start(1);
         for (long group = 1; group <= 2; group++) {
-            assertThat(fleet.await(fleet.host(1).propose(group, Fleet.COMMAND, Fleet.TIMEOUT))
+            assertThat(fleet.await(fleet.host(1).propose(group, Fleet.COMMAND, Fleet.TIMEOUT, Routing.FORWARD))
                             .value())
                     .isEqualTo(2);
         }

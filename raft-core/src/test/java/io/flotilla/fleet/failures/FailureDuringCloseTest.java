@@ -2,6 +2,7 @@ package io.flotilla.fleet.failures;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.SoloHost;
@@ -31,7 +32,7 @@ class FailureDuringCloseTest {
     @Test
     void nextStartStillRefusesTheIncompleteCommand() {
         try (SoloHost first = new SoloHost(EngineConfig.DEFAULT, null, disk.factory()).start(1, factory)) {
-            var unused = first.host.propose(1, Fleet.COMMAND, SoloHost.TIMEOUT);
+            var unused = first.host.propose(1, Fleet.COMMAND, SoloHost.TIMEOUT, Routing.FORWARD);
             assertThat(updating).succeedsWithin(SoloHost.TIMEOUT).isEqualTo(true);
         }
         assertThat(storedIndex).hasPositiveValue();
@@ -55,7 +56,7 @@ class FailureDuringCloseTest {
                     released.join();
                 }
             });
-            var unused = solo.host.propose(1, Fleet.COMMAND, SoloHost.TIMEOUT);
+            var unused = solo.host.propose(1, Fleet.COMMAND, SoloHost.TIMEOUT, Routing.FORWARD);
             assertThat(updating).succeedsWithin(SoloHost.TIMEOUT).isEqualTo(true);
 
             assertThat(CompletableFuture.runAsync(solo::close)).succeedsWithin(SoloHost.TIMEOUT);

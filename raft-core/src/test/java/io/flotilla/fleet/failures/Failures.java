@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.ReplicaRole;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.fleet.Fleet;
@@ -42,7 +43,7 @@ final class Failures {
     static void compactPast(Fleet fleet) {
         long index = fleet.write(1).index();
         for (int i = 0; i < 20; i++) {
-            fleet.await(fleet.host(1).propose(1, new byte[1000], Fleet.TIMEOUT));
+            fleet.await(fleet.host(1).propose(1, new byte[1000], Fleet.TIMEOUT, Routing.FORWARD));
         }
         fleet.stage.runFor(15_000);
         fleet.compact(1, 2);

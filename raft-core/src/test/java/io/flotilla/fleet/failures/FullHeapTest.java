@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.fleet.Fleet;
@@ -46,7 +47,7 @@ class FullHeapTest {
             CompletableFuture<?> waiting = host.reads().atIndex(1, 1000, "count", LONG);
             descriptionsFail = true;
             starved = role;
-            CompletableFuture<?> write = host.propose(1, Fleet.COMMAND, LONG);
+            CompletableFuture<?> write = host.propose(1, Fleet.COMMAND, LONG, Routing.FORWARD);
 
             Awaitility.await()
                     .atMost(SoloHost.TIMEOUT)
@@ -57,7 +58,7 @@ class FullHeapTest {
 
             assertUnavailable(waiting);
             assertUnavailable(write);
-            assertUnavailable(host.propose(1, Fleet.COMMAND, LONG));
+            assertUnavailable(host.propose(1, Fleet.COMMAND, LONG, Routing.FORWARD));
             assertThat(host.health().breakdown()).contains("Java heap space");
         }
     }
@@ -73,9 +74,9 @@ class FullHeapTest {
         };
         try (NodeHost host = open(config -> config.completionExecutor(completions))) {
             CompletableFuture<?> waiting = host.reads().atIndex(1, 1000, "count", LONG);
-            host.propose(1, Fleet.COMMAND, LONG).join();
+            host.propose(1, Fleet.COMMAND, LONG, Routing.FORWARD).join();
             starved = "step";
-            CompletableFuture<?> write = host.propose(1, Fleet.COMMAND, LONG);
+            CompletableFuture<?> write = host.propose(1, Fleet.COMMAND, LONG, Routing.FORWARD);
 
             assertUnavailable(waiting);
             assertUnavailable(write);

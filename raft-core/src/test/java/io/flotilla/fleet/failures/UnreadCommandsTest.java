@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.ReplicaRole;
+import io.flotilla.Routing;
 import io.flotilla.StoppedHost;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.fleet.Fleet;
@@ -119,7 +120,7 @@ class UnreadCommandsTest {
         for (int host = 2; host <= 3; host++) {
             counters.mistakes.put("h" + host, Mistake.THROWS_AT_INVALID_COMMAND);
         }
-        var unused = fleet.host(1).propose(1, FileCounters.INVALID, TIMEOUT);
+        var unused = fleet.host(1).propose(1, FileCounters.INVALID, TIMEOUT, Routing.FORWARD);
         awaitQuarantine(2);
         awaitQuarantine(3);
         fleet.stage.runFor(500);
@@ -196,7 +197,7 @@ class UnreadCommandsTest {
     private long failInABatchOfSix(Mistake mistake) {
         fleet.crash(3);
         counters.mistakes.put("h3", mistake);
-        long index = fleet.await(fleet.host(1).propose(1, FileCounters.INVALID, TIMEOUT))
+        long index = fleet.await(fleet.host(1).propose(1, FileCounters.INVALID, TIMEOUT, Routing.FORWARD))
                 .index();
         for (int i = 0; i < 5; i++) {
             fleet.write(1);

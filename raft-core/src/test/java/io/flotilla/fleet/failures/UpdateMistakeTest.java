@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.ReplicaRole;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.HostCounter;
@@ -37,8 +38,8 @@ class UpdateMistakeTest {
             }
         });
 
-        var invalid = fleet.host(1).propose(1, INVALID, Fleet.TIMEOUT);
-        var unseen = fleet.host(1).propose(1, Fleet.COMMAND, Fleet.TIMEOUT);
+        var invalid = fleet.host(1).propose(1, INVALID, Fleet.TIMEOUT, Routing.FORWARD);
+        var unseen = fleet.host(1).propose(1, Fleet.COMMAND, Fleet.TIMEOUT, Routing.FORWARD);
 
         fleet.assertFails(unseen, FlotillaException.Unavailable.class, Outcome.UNKNOWN);
         fleet.assertFails(invalid, FlotillaException.Unavailable.class, Outcome.UNKNOWN);
@@ -75,7 +76,7 @@ class UpdateMistakeTest {
         skips.set(true);
 
         fleet.assertFails(
-                fleet.host(1).propose(1, Fleet.COMMAND, Fleet.TIMEOUT),
+                fleet.host(1).propose(1, Fleet.COMMAND, Fleet.TIMEOUT, Routing.FORWARD),
                 FlotillaException.Unavailable.class,
                 Outcome.UNKNOWN);
     }
@@ -107,7 +108,7 @@ class UpdateMistakeTest {
                 throw new IllegalStateException("half applied");
             });
 
-            var unused = solo.host.propose(1, Fleet.COMMAND, SoloHost.TIMEOUT);
+            var unused = solo.host.propose(1, Fleet.COMMAND, SoloHost.TIMEOUT, Routing.FORWARD);
 
             assertThat(read)
                     .failsWithin(SoloHost.TIMEOUT)

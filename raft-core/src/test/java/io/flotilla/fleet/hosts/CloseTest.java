@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.client.Session;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.statemachine.StateMachineKind;
@@ -53,7 +54,7 @@ class CloseTest {
         fleet.stage.hosts().values().forEach(each -> each.calls().register("never", call -> new CompletableFuture<>()));
         switch (moment) {
             case BEFORE -> callEverything();
-            case WHILE_DRAINING -> after(host.propose(1, COMMAND, TIMEOUT), this::callEverything);
+            case WHILE_DRAINING -> after(host.propose(1, COMMAND, TIMEOUT, Routing.FORWARD), this::callEverything);
             case WHILE_STATE_MACHINES_CLOSE -> fleet.disk("h1", 1).onClose(this::callEverything);
             case WHILE_CALLS_ARE_FAILED -> after(callThatNeverReturns("h2"), this::callEverything);
             case WHILE_UNLOCKING -> onUnlock = this::callEverything;
@@ -83,7 +84,7 @@ class CloseTest {
 
     @Test
     void undrainDoesNotEndTheDrainOfClose() {
-        var unused = host.propose(1, COMMAND, TIMEOUT);
+        var unused = host.propose(1, COMMAND, TIMEOUT, Routing.FORWARD);
         fleet.stage.setDelays(20);
         fleet.stage.hang("h2", "log");
         fleet.stage.hang("h3", "log");
@@ -141,8 +142,8 @@ class CloseTest {
     }
 
     private void callEverything() {
-        call("propose", () -> host.propose(1, COMMAND, TIMEOUT));
-        call("propose without a replica", () -> host.propose(77, COMMAND, TIMEOUT));
+        call("propose", () -> host.propose(1, COMMAND, TIMEOUT, Routing.FORWARD));
+        call("propose without a replica", () -> host.propose(77, COMMAND, TIMEOUT, Routing.FORWARD));
         call("openSession", () -> host.openSession(1, TIMEOUT));
         call("Session.propose", () -> session.propose(COMMAND, TIMEOUT));
         call("Session.close", () -> session.close(TIMEOUT));

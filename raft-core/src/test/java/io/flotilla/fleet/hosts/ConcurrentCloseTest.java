@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.fleet.HostCounter;
 import io.flotilla.fleet.SoloHost;
@@ -41,7 +42,7 @@ class ConcurrentCloseTest {
                 last = locks.get() == 0;
                 results.add(call(() -> host.drain(TIMEOUT)));
                 results.add(call(() -> host.groups().resume(1)));
-                results.add(call(() -> host.propose(1, new byte[1], TIMEOUT)));
+                results.add(call(() -> host.propose(1, new byte[1], TIMEOUT, Routing.FORWARD)));
                 results.add(call(() -> host.groups().checkConsistency(1, TIMEOUT)));
                 call(() -> host.read(1, "count", TIMEOUT))
                         .handle((value, failure) -> value)

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.sim.OneStepWorker;
@@ -50,7 +51,8 @@ class DeadWorkerTest {
         assertThat(waiting).isCompletedExceptionally();
         assertThat(host.leader(1).isKnown()).isFalse();
         assertThat(host.info(1).role()).isEqualTo("failed");
-        assertThat(host.propose(1, new byte[1], Duration.ofSeconds(5)).handle((value, cause) -> cause))
+        assertThat(host.propose(1, new byte[1], Duration.ofSeconds(5), Routing.FORWARD)
+                        .handle((value, cause) -> cause))
                 .isCompletedWithValueMatching(cause -> cause instanceof FlotillaException.Unavailable);
         CompletableFuture<?> stopped = host.groups().stopReplica(1);
         assertThat(stopped).isCompletedExceptionally();
@@ -80,7 +82,7 @@ class DeadWorkerTest {
         Stage stage = open(EngineConfig.DEFAULT);
         NodeHost host = stage.host("h1");
         stage.disk("h1").failNextSave(InMemoryDisk.FailedSave.LOST);
-        var unused = host.propose(1, new byte[1], Duration.ofSeconds(5));
+        var unused = host.propose(1, new byte[1], Duration.ofSeconds(5), Routing.FORWARD);
         stage.runFor(1_000);
 
         CompletableFuture<?> drain = host.drain(Duration.ofSeconds(5));

@@ -7,6 +7,7 @@ import static io.flotilla.statemachine.StateMachineKind.ON_DISK;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.HostHealth;
+import io.flotilla.Routing;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
@@ -49,7 +50,7 @@ class ImpairedClusterTest {
         if (fleet.await(fleet.host(2).checkStop(TIMEOUT)).isEmpty()) {
             String before = fleet.host(1).status() + "\nh3: " + fleet.host(3).health();
             fleet.crash(2);
-            assertThat(succeeds(fleet, fleet.host(1).propose(1, COMMAND, TIMEOUT)))
+            assertThat(succeeds(fleet, fleet.host(1).propose(1, COMMAND, TIMEOUT, Routing.FORWARD)))
                     .as("a write after checkStop was empty; h1: %s", before)
                     .isTrue();
         }
@@ -104,7 +105,7 @@ class ImpairedClusterTest {
         fleet.host(1).startReplica(GroupConfig.founding(1, 1, Map.of(1L, "h1")), fleet.factory("h1", 1));
         fleet.stage.runFor(20_000);
 
-        boolean acknowledged = succeeds(fleet, fleet.host(4).propose(1, COMMAND, TIMEOUT));
+        boolean acknowledged = succeeds(fleet, fleet.host(4).propose(1, COMMAND, TIMEOUT, Routing.FORWARD));
         String health = fleet.host(1).health().toString();
         List.of(2, 3).forEach(fleet::start);
         fleet.stage.runFor(10_000);

@@ -6,6 +6,7 @@ import io.flotilla.HostHealth;
 import io.flotilla.HostListener;
 import io.flotilla.LeaderInfo;
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
@@ -165,7 +166,9 @@ class ListenerTest {
             for (long group = 1; group <= 3; group++) {
                 host.startReplica(GroupConfig.founding(group, 1, Map.of(1L, "h1")), CounterMachine.factory());
                 host.ready(group, TIMEOUT).join();
-                assertThat(host.propose(group, new byte[1], TIMEOUT).join().value())
+                assertThat(host.propose(group, new byte[1], TIMEOUT, Routing.FORWARD)
+                                .join()
+                                .value())
                         .isEqualTo(1);
             }
         }

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.FaultyLogDb;
@@ -31,13 +32,14 @@ class LoudFailureTest {
         InMemoryDisk disk = new InMemoryDisk();
         try (SoloHost before = new SoloHost(EngineConfig.DEFAULT, null, disk.factory())) {
             before.start(1, CounterMachine.factory());
-            before.host.propose(1, COMMAND, SoloHost.TIMEOUT).join();
+            before.host.propose(1, COMMAND, SoloHost.TIMEOUT, Routing.FORWARD).join();
         }
         try (SoloHost solo = new SoloHost(
                 EngineConfig.DEFAULT, null, FaultyLogDb.over(disk.factory(), fault, FaultyLogDb.holder()))) {
             solo.host.startReplica(GroupConfig.founding(1, 1, Map.of(1L, "h1")), CounterMachine.factory());
             solo.awaitStatus("agent log-reader died");
-            CompletableFuture<ProposalResult> refused = solo.host.propose(1, COMMAND, SoloHost.TIMEOUT);
+            CompletableFuture<ProposalResult> refused =
+                    solo.host.propose(1, COMMAND, SoloHost.TIMEOUT, Routing.FORWARD);
             assertThat(refused)
                     .failsWithin(Duration.ZERO)
                     .withThrowableThat()
@@ -63,7 +65,8 @@ class LoudFailureTest {
         try (SoloHost solo = over(store, new AtomicInteger())) {
             solo.start(1, CounterMachine.factory());
             store[0].begin(FaultyLogDb.Fault.SAVE_ERROR);
-            CompletableFuture<ProposalResult> waiting = solo.host.propose(1, COMMAND, SoloHost.TIMEOUT);
+            CompletableFuture<ProposalResult> waiting =
+                    solo.host.propose(1, COMMAND, SoloHost.TIMEOUT, Routing.FORWARD);
             assertThat(waiting.handle((value, cause) -> cause).join())
                     .isInstanceOf(FlotillaException.Unavailable.class)
                     .hasMessageContaining("agent log died");
@@ -78,7 +81,7 @@ class LoudFailureTest {
         SoloHost solo = over(store, locks);
         solo.start(1, CounterMachine.factory());
         store[0].begin(FaultyLogDb.Fault.SAVE_HANGS);
-        CompletableFuture<ProposalResult> hanging = solo.host.propose(1, COMMAND, SoloHost.TIMEOUT);
+        CompletableFuture<ProposalResult> hanging = solo.host.propose(1, COMMAND, SoloHost.TIMEOUT, Routing.FORWARD);
         await().atMost(SoloHost.TIMEOUT).until(store[0]::isHanging);
         solo.close();
         assertThat(locks).hasValue(1);
@@ -96,12 +99,16 @@ class LoudFailureTest {
         try (SoloHost solo = over(store, new AtomicInteger())) {
             solo.start(1, CounterMachine.factory());
             store[0].begin(FaultyLogDb.Fault.SAVE_HANGS);
-            CompletableFuture<ProposalResult> late = solo.host.propose(1, COMMAND, Duration.ofMillis(100));
+            CompletableFuture<ProposalResult> late =
+                    solo.host.propose(1, COMMAND, Duration.ofMillis(100), Routing.FORWARD);
             assertThat(late.handle((value, cause) -> cause).join())
                     .isInstanceOf(FlotillaException.DeadlineExceeded.class);
             solo.awaitStatus("log store has not answered for");
             store[0].letGo();
-            assertThat(solo.host.propose(1, COMMAND, SoloHost.TIMEOUT).join().value())
+            assertThat(solo.host
+                            .propose(1, COMMAND, SoloHost.TIMEOUT, Routing.FORWARD)
+                            .join()
+                            .value())
                     .isEqualTo(2);
         }
     }

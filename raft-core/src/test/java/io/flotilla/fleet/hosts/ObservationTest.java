@@ -9,6 +9,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.HostListener;
 import io.flotilla.HostMetrics;
 import io.flotilla.Outcome;
+import io.flotilla.Routing;
 import io.flotilla.SnapshotInfo;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.model.MembershipEntry;
@@ -82,7 +83,7 @@ class ObservationTest implements HostListener, HostMetrics {
         fleet.count(1);
         fleet.await(fleet.await(fleet.host(1).openSession(1, TIMEOUT)).propose(COMMAND, TIMEOUT));
         fleet.assertFails(
-                fleet.host(1).propose(1, COMMAND, Duration.ZERO),
+                fleet.host(1).propose(1, COMMAND, Duration.ZERO, Routing.FORWARD),
                 FlotillaException.DeadlineExceeded.class,
                 Outcome.NOT_APPLIED);
 
@@ -94,7 +95,7 @@ class ObservationTest implements HostListener, HostMetrics {
     @Test
     void queueTimeExcludesTheWaitOfEarlierBatches() {
         fleet.stage.setDelays(50);
-        var first = fleet.host(1).propose(1, COMMAND, TIMEOUT);
+        var first = fleet.host(1).propose(1, COMMAND, TIMEOUT, Routing.FORWARD);
         fleet.stage.runFor(30);
         assertThat(first).isNotDone();
         samples.clear();

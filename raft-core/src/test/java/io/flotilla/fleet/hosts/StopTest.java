@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
@@ -75,7 +76,7 @@ class StopTest {
 
     private static List<CompletableFuture<?>> ask(NodeHost host) {
         return List.of(
-                host.propose(1, new byte[8], Fleet.MEDIUM),
+                host.propose(1, new byte[8], Fleet.MEDIUM, Routing.FORWARD),
                 host.read(1, "count", Fleet.MEDIUM),
                 host.transferLeadership(1, 1, Fleet.MEDIUM));
     }

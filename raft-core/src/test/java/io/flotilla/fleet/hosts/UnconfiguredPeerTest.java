@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.engine.identity.AddressBook;
 import io.flotilla.engine.identity.FeatureReports;
 import io.flotilla.engine.identity.RecordKeys;
@@ -118,7 +119,7 @@ class UnconfiguredPeerTest {
         startClient();
         NodeHost client = fleet.host(5);
 
-        assertThat(failureOf(client.propose(1, COMMAND, TIMEOUT)))
+        assertThat(failureOf(client.propose(1, COMMAND, TIMEOUT, Routing.FORWARD)))
                 .isInstanceOf(FlotillaException.DeadlineExceeded.class)
                 .hasMessageContainingAll("[h1, h2, h3, h4]", "dial back", "behind-nat:1");
         assertThat(failureOf(client.sessions().propose(1, COMMAND, TIMEOUT))).hasMessageContaining("dial back");
@@ -131,7 +132,7 @@ class UnconfiguredPeerTest {
     void unknownGroupNamesThePeersThatDidNotAnswer() {
         startClient();
         List.of(1, 2, 3).forEach(server -> fleet.mute(server, 5));
-        assertThat(failureOf(fleet.host(5).propose(1, COMMAND, TIMEOUT)))
+        assertThat(failureOf(fleet.host(5).propose(1, COMMAND, TIMEOUT, Routing.FORWARD)))
                 .isInstanceOf(FlotillaException.UnknownGroup.class)
                 .hasMessageContaining("[h1, h2, h3] are connected, but have not answered");
     }
@@ -141,7 +142,7 @@ class UnconfiguredPeerTest {
         startClient();
         stage.partition(List.of("h5"), SERVERS.keySet());
         stage.runFor(2_000);
-        assertThat(failureOf(fleet.host(5).propose(1, COMMAND, TIMEOUT)))
+        assertThat(failureOf(fleet.host(5).propose(1, COMMAND, TIMEOUT, Routing.FORWARD)))
                 .isInstanceOf(FlotillaException.DeadlineExceeded.class)
                 .hasMessageContaining("[h1, h2, h3, h4] are not connected");
     }

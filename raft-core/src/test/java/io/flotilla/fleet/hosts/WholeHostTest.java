@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
 import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
@@ -54,7 +55,7 @@ class WholeHostTest {
 
     private static ProposalResult propose(Stage cluster, String host, long group, String text) {
         CompletableFuture<ProposalResult> future =
-                cluster.host(host).propose(group, text.getBytes(StandardCharsets.UTF_8), TIMEOUT);
+                cluster.host(host).propose(group, text.getBytes(StandardCharsets.UTF_8), TIMEOUT, Routing.FORWARD);
         assertThat(cluster.runUntil(future::isDone, 6_000)).isTrue();
         return future.join();
     }
@@ -83,7 +84,7 @@ class WholeHostTest {
         String leader = cluster.host("h1").leader(1).hostId();
         String other = leader.equals("h1") ? "h2" : "h1";
         for (int i = 0; i < 200; i++) {
-            all.add(cluster.host(leader).propose(1, new byte[] {(byte) i}, TIMEOUT));
+            all.add(cluster.host(leader).propose(1, new byte[] {(byte) i}, TIMEOUT, Routing.FORWARD));
             cluster.runFor(1);
             if (i == 100) {
                 cluster.crash(leader);

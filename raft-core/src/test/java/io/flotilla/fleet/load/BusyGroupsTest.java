@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.fleet.Fleet;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -77,7 +78,7 @@ class BusyGroupsTest {
             long group = 1L + i % groups.groupCount;
             long beginMs = groups.stage.nowMs();
             NodeHost host = forwarded ? groups.stage.host("h1") : groups.leaderHost(group);
-            var unused = host.propose(group, COMMAND, TIMEOUT)
+            var unused = host.propose(group, COMMAND, TIMEOUT, Routing.FORWARD)
                     .handle((result, cause) ->
                             cause == null ? latencies.add(groups.stage.nowMs() - beginMs) : failures.add(cause));
             groups.stage.runFor(i % 7 == 0 ? 1 : 0);
@@ -93,7 +94,8 @@ class BusyGroupsTest {
                 .hasSizeGreaterThan(8_000)
                 .allMatch(ms -> ms < 3_000);
         assertThat(groups.counter("campaigns")).isEqualTo(campaigns);
-        assertThat(groups.stage.runUntil(groups.leaderHost(1).propose(1, COMMAND, TIMEOUT)::isDone, 30))
+        assertThat(groups.stage.runUntil(
+                        groups.leaderHost(1).propose(1, COMMAND, TIMEOUT, Routing.FORWARD)::isDone, 30))
                 .isTrue();
     }
 
@@ -112,7 +114,7 @@ class BusyGroupsTest {
         groups.stage.runFor(20);
         led.subList(0, 4).forEach(group -> groups.keepWriting(host, group));
 
-        CompletableFuture<?> healthy = host.propose(led.get(4), COMMAND, TIMEOUT);
+        CompletableFuture<?> healthy = host.propose(led.get(4), COMMAND, TIMEOUT, Routing.FORWARD);
 
         assertThat(groups.stage.runUntil(healthy::isDone, 100)).isTrue();
         assertThat(healthy).isCompleted();
@@ -140,7 +142,7 @@ class BusyGroupsTest {
         NodeHost caller = groups.stage.host("h1");
         NodeHost leader = groups.stage.host("h2");
         groups.ids().forEach(group -> {
-            var unused = caller.propose(group, COMMAND, TIMEOUT);
+            var unused = caller.propose(group, COMMAND, TIMEOUT, Routing.FORWARD);
         });
         groups.stage.runFor(500);
         groups.stage.setDelays(10);
@@ -153,11 +155,11 @@ class BusyGroupsTest {
             var unused = leader.read(led[i], "count", TIMEOUT);
         }
         groups.stage.runFor(3);
-        var first = caller.propose(led[0], COMMAND, TIMEOUT);
+        var first = caller.propose(led[0], COMMAND, TIMEOUT, Routing.FORWARD);
         groups.stage.runUntil(early::isDone, 100);
         groups.stage.hang("h2", "step-0");
         groups.stage.runFor(50);
-        var second = caller.propose(led[0], COMMAND, TIMEOUT);
+        var second = caller.propose(led[0], COMMAND, TIMEOUT, Routing.FORWARD);
         groups.stage.runFor(25);
         groups.stage.hang("h2");
         groups.stage.runFor(1_000);
@@ -203,7 +205,7 @@ class BusyGroupsTest {
         Fleet groups = Fleet.manyGroups(2_100, PRODUCTION);
         NodeHost host = groups.stage.host("h1");
         groups.ids().forEach(group -> {
-            var unused = host.propose(group, COMMAND, TIMEOUT);
+            var unused = host.propose(group, COMMAND, TIMEOUT, Routing.FORWARD);
         });
         groups.stage.runFor(2_900);
         groups.stage.setDelays(100);

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
 import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
 import io.flotilla.fleet.Fleet;
 import java.util.ArrayList;
 import java.util.List;
@@ -125,7 +126,7 @@ class CongestionTest {
         groups.stage.setDelays(100);
         List<CompletableFuture<ProposalResult>> results = new ArrayList<>();
         for (int i = 0; i < 20; i++) {
-            groups.ids().forEach(group -> results.add(leader.propose(group, COMMAND, TIMEOUT)));
+            groups.ids().forEach(group -> results.add(leader.propose(group, COMMAND, TIMEOUT, Routing.FORWARD)));
         }
 
         groups.poll(() -> results.stream().allMatch(CompletableFuture::isDone), 3_000);
@@ -160,7 +161,7 @@ class CongestionTest {
 
     private static void writeToAll(Fleet groups, NodeHost host) {
         groups.ids().forEach(group -> {
-            var unused = host.propose(group, COMMAND, TIMEOUT);
+            var unused = host.propose(group, COMMAND, TIMEOUT, Routing.FORWARD);
         });
     }
 

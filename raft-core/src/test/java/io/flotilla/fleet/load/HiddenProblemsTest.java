@@ -5,6 +5,7 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static io.flotilla.statemachine.StateMachineKind.IN_MEMORY;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.Routing;
 import io.flotilla.fleet.Fleet;
 import java.io.IOException;
 import java.util.List;
@@ -41,7 +42,7 @@ class HiddenProblemsTest {
     void messagesThatDifferInEachGroupDoNotHideAQuarantine() {
         for (long group = 1; group <= 40; group++) {
             fleet.create(group, 3);
-            fleet.await(fleet.host(1).propose(group, COMMAND, TIMEOUT));
+            fleet.await(fleet.host(1).propose(group, COMMAND, TIMEOUT, Routing.FORWARD));
             UUID file = UUID.nameUUIDFromBytes(new byte[] {(byte) group});
             fleet.disk("h1", group).beforeSave = (files, stop) -> {
                 throw new IOException("cannot write " + file + ".tmp");
@@ -52,7 +53,8 @@ class HiddenProblemsTest {
         fleet.create(41, 3).disk("h1", 41).duringNextUpdate(() -> {
             throw new IllegalStateException("bug");
         });
-        assertThat(fleet.failure(fleet.host(1).propose(41, COMMAND, TIMEOUT))).isNotNull();
+        assertThat(fleet.failure(fleet.host(1).propose(41, COMMAND, TIMEOUT, Routing.FORWARD)))
+                .isNotNull();
         fleet.stage.runFor(1_000);
 
         assertThat(fleet.host(1).groups().info(41).status()).contains("quarantined");

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
 import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
 import io.flotilla.config.EngineConfig;
@@ -64,7 +65,7 @@ class HostMemoryTest {
     private static long timeOfWrites(Stage stage, long group) {
         long beginMs = stage.nowMs();
         for (int i = 0; i < 10; i++) {
-            await(stage, stage.host("h2").propose(group, new byte[900_000], TIMEOUT));
+            await(stage, stage.host("h2").propose(group, new byte[900_000], TIMEOUT, Routing.FORWARD));
         }
         return stage.nowMs() - beginMs;
     }
@@ -77,7 +78,7 @@ class HostMemoryTest {
 
         stage.hangStore("h3", true);
         for (int group = 1; group <= 50; group++) {
-            await(stage, stage.host("h1").propose(group, new byte[500_000], TIMEOUT));
+            await(stage, stage.host("h1").propose(group, new byte[500_000], TIMEOUT, Routing.FORWARD));
             stage.runFor(110);
         }
 
@@ -95,7 +96,7 @@ class HostMemoryTest {
         for (int group = 1; group <= 100; group++) {
             // Five groups fill the limit. Each of the others writes almost its share of the moment.
             int bytes = group <= 5 ? 850_000 : 1_000_000 / group;
-            await(stage, stage.host("h1").propose(group, new byte[bytes], TIMEOUT));
+            await(stage, stage.host("h1").propose(group, new byte[bytes], TIMEOUT, Routing.FORWARD));
         }
         stage.runFor(1_500);
 
@@ -111,7 +112,7 @@ class HostMemoryTest {
         for (int group = 1; group <= 20; group++) {
             // The first eight appends stay just below the limit, and the others wait for one iteration.
             stage.hang("h3", "log", group <= 8 ? "" : "step-0");
-            await(stage, stage.host("h1").propose(group, new byte[500_000], TIMEOUT));
+            await(stage, stage.host("h1").propose(group, new byte[500_000], TIMEOUT, Routing.FORWARD));
             stage.runFor(5);
         }
         stage.hang("h3", "log");
@@ -131,12 +132,13 @@ class HostMemoryTest {
 
         CompletableFuture<ProposalResult> last;
         do {
-            last = host.propose(1, new byte[500_000], TIMEOUT);
+            last = host.propose(1, new byte[500_000], TIMEOUT, Routing.FORWARD);
             stage.runFor(10);
         } while (!last.isDone());
         stage.runFor(30_000);
 
-        assertThat(await(stage, host.propose(2, new byte[1_000_000], TIMEOUT)).data())
+        assertThat(await(stage, host.propose(2, new byte[1_000_000], TIMEOUT, Routing.FORWARD))
+                        .data())
                 .hasSize(RESULT_BYTES);
         assertThatThrownBy(last::join)
                 .hasCauseInstanceOf(FlotillaException.Busy.class)
@@ -157,7 +159,7 @@ class HostMemoryTest {
 
         stage.crash("h3");
         for (int i = 0; i < 33; i++) {
-            var unused = stage.host("h1").propose(201L + i, new byte[1_000_000], TIMEOUT);
+            var unused = stage.host("h1").propose(201L + i, new byte[1_000_000], TIMEOUT, Routing.FORWARD);
         }
         stage.runFor(15_000);
 
@@ -176,7 +178,7 @@ class HostMemoryTest {
         List<CompletableFuture<ProposalResult>> calls = new ArrayList<>();
 
         for (int i = 0; i < 100; i++) {
-            calls.add(stage.host("h1").propose(1, new byte[1], TIMEOUT));
+            calls.add(stage.host("h1").propose(1, new byte[1], TIMEOUT, Routing.FORWARD));
         }
 
         calls.forEach(call -> assertThat(await(stage, call).data()).hasSize(RESULT_BYTES));

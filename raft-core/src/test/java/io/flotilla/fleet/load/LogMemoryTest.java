@@ -5,6 +5,7 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.testkit.CounterMachine;
 import java.util.List;
@@ -47,7 +48,7 @@ class LogMemoryTest {
 
     private void writeToEachGroup() {
         groups.ids().forEach(group -> {
-            CompletableFuture<?> write = groups.leaderHost(group).propose(group, COMMAND, TIMEOUT);
+            CompletableFuture<?> write = groups.leaderHost(group).propose(group, COMMAND, TIMEOUT, Routing.FORWARD);
             assertThat(groups.stage.runUntil(write::isDone, 11_000)).isTrue();
             write.join();
         });

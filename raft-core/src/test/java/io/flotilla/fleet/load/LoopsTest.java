@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.FlotillaException;
 import io.flotilla.Groups;
 import io.flotilla.Outcome;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.engine.runtime.InternalLimits;
@@ -236,7 +237,7 @@ class LoopsTest {
                 .toList();
 
         fleet.assertFails(added.get(2_999), FlotillaException.Busy.class, Outcome.NOT_APPLIED);
-        fleet.await(fleet.host(1).propose(2, COMMAND, TIMEOUT));
+        fleet.await(fleet.host(1).propose(2, COMMAND, TIMEOUT, Routing.FORWARD));
         fleet.host(1).close();
         assertThat(added).allMatch(CompletableFuture::isDone);
         fleet.assertFails(added.get(2_000), FlotillaException.Stopped.class, Outcome.NOT_APPLIED);

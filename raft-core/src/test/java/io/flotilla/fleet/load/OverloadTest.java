@@ -3,6 +3,7 @@ package io.flotilla.fleet.load;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.statemachine.Command;
@@ -52,7 +53,7 @@ class OverloadTest {
         private CompletableFuture<ProposalResult> ask() {
             attempts++;
             pause = PAUSE_STEPS;
-            return sim.host(host).propose(1, command, PATIENCE);
+            return sim.host(host).propose(1, command, PATIENCE, Routing.FORWARD);
         }
 
         boolean isServed() {

@@ -50,7 +50,7 @@ class PendingWorkGaugesTest {
         long asker = leader % 3 + 1;
         HOSTS.forEach(host -> sim.stage.hangStore(host, true));
         List<CompletableFuture<ProposalResult>> all = Stream.of(leader, asker)
-                .map(replica -> sim.host(replica).propose(1, new byte[36], LONG))
+                .map(replica -> sim.host(replica).propose(1, new byte[36], LONG, Routing.FORWARD))
                 .toList();
         sim.stage.runFor(1_500);
         assertThat(of(sim.host(leader)))
@@ -91,7 +91,7 @@ class PendingWorkGaugesTest {
         HOSTS.forEach(host -> sim.stage.hangStore(host, true));
         List<CompletableFuture<ProposalResult>> all = new ArrayList<>();
         for (int i = 0; i < 12; i++) { // more than one window
-            all.add(sim.host(leader).propose(1, new byte[1_000_000], Duration.ofMillis(300)));
+            all.add(sim.host(leader).propose(1, new byte[1_000_000], Duration.ofMillis(300), Routing.FORWARD));
             sim.stage.runFor(5);
         }
         assertThat(sim.failure(all.get(11)))
@@ -130,7 +130,7 @@ class PendingWorkGaugesTest {
         Fleet sim = Fleet.ready(93, 1);
         long leader = sim.leaderOf(1, 1);
         List<CompletableFuture<ProposalResult>> all = IntStream.rangeClosed(0, 1 << 17)
-                .mapToObj(i -> sim.host(leader).propose(1, new byte[0], LONG))
+                .mapToObj(i -> sim.host(leader).propose(1, new byte[0], LONG, Routing.FORWARD))
                 .toList();
         assertThat(sim.failure(all.get(1 << 17)))
                 .isInstanceOf(FlotillaException.Busy.class)
@@ -147,7 +147,7 @@ class PendingWorkGaugesTest {
         host.startReplica(GroupConfig.founding(1, 1, Map.of(1L, "h1")), CounterMachine.factory());
         alone.runFor(1_000);
         alone.hangStore("h1", true);
-        CompletableFuture<?> waiting = host.propose(1, new byte[1], LONG);
+        CompletableFuture<?> waiting = host.propose(1, new byte[1], LONG, Routing.FORWARD);
         alone.runFor(10);
         CompletableFuture<?> stopped = host.groups().stopReplica(1);
         alone.runFor(1_500);

@@ -5,6 +5,7 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.ReplicaRole;
+import io.flotilla.Routing;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.statemachine.StateMachineKind;
 import org.junit.jupiter.api.Test;
@@ -25,7 +26,7 @@ class ProposalMemoryTest {
         fleet.stage.runFor(500);
 
         fleet.stage.hang("h4", "step-0", "step-1", "step-2", "step-3");
-        var queued = fleet.host(4).propose(1, COMMAND, TIMEOUT);
+        var queued = fleet.host(4).propose(1, COMMAND, TIMEOUT, Routing.FORWARD);
         fleet.until(() -> fleet.host(4).info(1).replicaRole() == ReplicaRole.WAITING); // the successor is registered
         fleet.stage.hang("h4");
 

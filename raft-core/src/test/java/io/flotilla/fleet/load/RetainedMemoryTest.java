@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
 import io.flotilla.ReplicaRole;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.StubMachine;
@@ -74,7 +75,7 @@ class RetainedMemoryTest {
         stage.hang("h1", "apply-0");
         List<CompletableFuture<?>> calls = new ArrayList<>();
         for (int i = 0; i < COMMANDS; i++) {
-            calls.add(host.propose(1, new byte[1], Duration.ofSeconds(60)));
+            calls.add(host.propose(1, new byte[1], Duration.ofSeconds(60), Routing.FORWARD));
             stage.runFor(5);
         }
         stage.runFor(65_000);
@@ -95,7 +96,7 @@ class RetainedMemoryTest {
             throw new IllegalStateException("a bug");
         });
 
-        var unused = host.propose(1, new byte[500_000], TIMEOUT);
+        var unused = host.propose(1, new byte[500_000], TIMEOUT, Routing.FORWARD);
         awaitQuarantine();
 
         assertThat(arrays).hasSize(1);
@@ -115,7 +116,7 @@ class RetainedMemoryTest {
         });
 
         for (int i = 0; i <= 10; i++) {
-            var unused = host.propose(1, new byte[1], TIMEOUT);
+            var unused = host.propose(1, new byte[1], TIMEOUT, Routing.FORWARD);
         }
         awaitQuarantine();
 

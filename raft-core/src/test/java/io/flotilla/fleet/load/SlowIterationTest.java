@@ -3,6 +3,7 @@ package io.flotilla.fleet.load;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
@@ -38,7 +39,7 @@ class SlowIterationTest {
         runSlowIterations(host, 100);
 
         stage.setLoss("h1", "h4", 100);
-        var blocked = host.propose(BLOCKED_GROUP, new byte[8], Fleet.SHORT);
+        var blocked = host.propose(BLOCKED_GROUP, new byte[8], Fleet.SHORT, Routing.FORWARD);
         runSlowIterations(host, 100);
 
         assertThat(blocked).isCompletedExceptionally();
@@ -54,7 +55,7 @@ class SlowIterationTest {
         for (int i = 0; i < count; i++) {
             stage.hang("h1", "step-0");
             for (int k = 0; k < 8; k++) {
-                var unused = host.propose(1 + proposals++ % BUSY_GROUPS, new byte[8], Fleet.TIMEOUT);
+                var unused = host.propose(1 + proposals++ % BUSY_GROUPS, new byte[8], Fleet.TIMEOUT, Routing.FORWARD);
             }
             stage.runFor(5);
             long before = messages(host);

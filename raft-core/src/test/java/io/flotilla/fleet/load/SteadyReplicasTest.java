@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.LogPosition;
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.engine.runtime.InternalLimits.Deferral;
@@ -70,7 +71,7 @@ class SteadyReplicasTest {
             NodeHost writer = fleet.stage.host(HOSTS.get(round % 3));
             NodeHost reader = fleet.stage.host(HOSTS.get(round / 4));
             for (int i = 0; i < 3; i++) {
-                timed(fleet, () -> writer.propose(1, COMMAND, TIMEOUT), latencies);
+                timed(fleet, () -> writer.propose(1, COMMAND, TIMEOUT, Routing.FORWARD), latencies);
             }
             Object count = timed(fleet, () -> reader.read(1, "count", TIMEOUT), latencies);
             assertThat(count).isEqualTo(3L * (round + 1));
@@ -136,7 +137,7 @@ class SteadyReplicasTest {
         for (int i = 0; i < 4_000; i++) {
             byte[] command = new byte[2_000];
             random.nextBytes(command);
-            var unused = fleet.host(1).propose(1, command, TIMEOUT);
+            var unused = fleet.host(1).propose(1, command, TIMEOUT, Routing.FORWARD);
             fleet.stage.runFor(10);
         }
 
@@ -194,12 +195,12 @@ class SteadyReplicasTest {
             fleet.write(1);
         }
         fleet.stage.runFor(300);
-        var first = fleet.host(1).propose(1, COMMAND, TIMEOUT);
+        var first = fleet.host(1).propose(1, COMMAND, TIMEOUT, Routing.FORWARD);
         fleet.stage.runFor(45);
         long startMs = fleet.stage.nowMs();
         var read = fleet.host(3).read(1, "count", TIMEOUT);
         fleet.stage.runFor(33);
-        var second = fleet.host(1).propose(1, COMMAND, TIMEOUT);
+        var second = fleet.host(1).propose(1, COMMAND, TIMEOUT, Routing.FORWARD);
         fleet.await(read);
         long readMs = fleet.stage.nowMs() - startMs;
         fleet.await(CompletableFuture.allOf(first, second));
@@ -212,7 +213,7 @@ class SteadyReplicasTest {
         Fleet fleet = busyFleet();
         HOSTS.forEach(host -> slowDown(fleet, host));
         for (int i = 0; i < 500; i++) {
-            var unused = fleet.host(1).propose(1, COMMAND, TIMEOUT);
+            var unused = fleet.host(1).propose(1, COMMAND, TIMEOUT, Routing.FORWARD);
             fleet.stage.runFor(20);
 
             assertThat(fleet.host(2).info(1).status()).isEqualTo("ok");

@@ -5,6 +5,7 @@ import static io.flotilla.fleet.Fleet.LONG;
 import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
@@ -29,7 +30,7 @@ class WaitingOffersTest {
         fleet.awaitReady();
         fleet.stage.start("h4");
         fleet.ids().forEach(group -> {
-            fleet.await(fleet.host(1).propose(group, COMMAND, TIMEOUT));
+            fleet.await(fleet.host(1).propose(group, COMMAND, TIMEOUT, Routing.FORWARD));
             for (int host = 1; host <= 3; host++) {
                 compact(host, group);
             }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.ConsistencyReport;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.Routing;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.statemachine.StateMachineKind;
 import java.time.Duration;
@@ -35,7 +36,7 @@ class ConsistencyCheckTest {
                 .map(host -> fleet.host(host).groups().checkConsistency(1, Fleet.TIMEOUT))
                 .toList();
         while (!checks.stream().allMatch(CompletableFuture::isDone)) {
-            var unused = fleet.host(1).propose(1, Fleet.COMMAND, Fleet.TIMEOUT);
+            var unused = fleet.host(1).propose(1, Fleet.COMMAND, Fleet.TIMEOUT, Routing.FORWARD);
             fleet.stage.runFor(1);
         }
         assertThat(checks).allSatisfy(check -> {
@@ -149,7 +150,7 @@ class ConsistencyCheckTest {
     void replicaThatInstallsASnapshotInsteadOfTheMarkerIsNotAwaited() {
         fallBehind();
         for (int i = 0; i < 45; i++) { // more than a leader keeps for a lagging member
-            fleet.await(fleet.host(1).propose(1, new byte[1_000_000], Fleet.TIMEOUT));
+            fleet.await(fleet.host(1).propose(1, new byte[1_000_000], Fleet.TIMEOUT, Routing.FORWARD));
         }
         fleet.compact(1, 2);
         fleet.until(

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import io.flotilla.FlotillaException;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.fleet.LogLines;
 import io.flotilla.fleet.SoloHost;
@@ -58,12 +59,15 @@ class MachineErrorTest {
     void errorInUpdateFailsOnlyItsReplica() {
         try (SoloHost solo = new SoloHost(EngineConfig.DEFAULT, null)) {
             solo.start(1, Erring.factory()).start(2, CounterMachine.factory());
-            assertThat(failure(solo.host.propose(1, ERROR, SoloHost.TIMEOUT)))
+            assertThat(failure(solo.host.propose(1, ERROR, SoloHost.TIMEOUT, Routing.FORWARD)))
                     .isInstanceOf(FlotillaException.Unavailable.class)
                     .hasRootCauseInstanceOf(StackOverflowError.class);
             solo.awaitStatus("state machine failed at or after index");
             assertThat(solo.host.status()).contains("[1:1]").doesNotContain("is disabled:");
-            assertThat(solo.host.propose(2, PLAIN, SoloHost.TIMEOUT).join().value())
+            assertThat(solo.host
+                            .propose(2, PLAIN, SoloHost.TIMEOUT, Routing.FORWARD)
+                            .join()
+                            .value())
                     .isEqualTo(1);
         }
     }
@@ -75,8 +79,8 @@ class MachineErrorTest {
         try (LogLines log = new LogLines("WorkerServices");
                 SoloHost solo = new SoloHost(oneWorker, null)) {
             solo.start(1, Erring.factory()).start(2, Erring.factory());
-            failure(solo.host.propose(1, ERROR, SoloHost.TIMEOUT));
-            failure(solo.host.propose(2, ERROR, SoloHost.TIMEOUT));
+            failure(solo.host.propose(1, ERROR, SoloHost.TIMEOUT, Routing.FORWARD));
+            failure(solo.host.propose(2, ERROR, SoloHost.TIMEOUT, Routing.FORWARD));
             solo.awaitStatus("[2:1] quarantined");
             assertThat(log.troubles())
                     .extracting(ILoggingEvent::getFormattedMessage)
@@ -112,7 +116,10 @@ class MachineErrorTest {
             solo.start(1, Erring.factory()).start(2, Erring.factory());
             solo.host.groups().stopReplica(1).join();
             solo.start(1, CounterMachine.factory());
-            assertThat(solo.host.propose(1, PLAIN, SoloHost.TIMEOUT).join().value())
+            assertThat(solo.host
+                            .propose(1, PLAIN, SoloHost.TIMEOUT, Routing.FORWARD)
+                            .join()
+                            .value())
                     .isEqualTo(1);
             solo.awaitStatus("ok: 2 groups");
         }
@@ -129,7 +136,10 @@ class MachineErrorTest {
                     .isInstanceOf(FlotillaException.Unavailable.class)
                     .hasRootCauseInstanceOf(NoClassDefFoundError.class);
             solo.start(1, CounterMachine.factory());
-            assertThat(solo.host.propose(1, PLAIN, SoloHost.TIMEOUT).join().value())
+            assertThat(solo.host
+                            .propose(1, PLAIN, SoloHost.TIMEOUT, Routing.FORWARD)
+                            .join()
+                            .value())
                     .isEqualTo(1);
         }
     }

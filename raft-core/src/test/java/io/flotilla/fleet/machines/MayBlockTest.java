@@ -2,6 +2,7 @@ package io.flotilla.fleet.machines;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.fleet.SoloHost;
 import io.flotilla.fleet.StubMachine;
@@ -54,7 +55,10 @@ class MayBlockTest {
     }
 
     private long propose() {
-        return solo.host.propose(1, new byte[1], SoloHost.TIMEOUT).join().index();
+        return solo.host
+                .propose(1, new byte[1], SoloHost.TIMEOUT, Routing.FORWARD)
+                .join()
+                .index();
     }
 
     private String read() {

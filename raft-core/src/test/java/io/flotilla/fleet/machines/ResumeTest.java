@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.FaultyLogDb;
@@ -154,7 +155,8 @@ class ResumeTest {
         var older = FaultyLogDb.over(disk.factory(), FaultyLogDb.Fault.NONE, FaultyLogDb.holder());
         StateMachineFactory poisoned = FaultTest.poisonedBy('p');
         try (SoloHost solo = new SoloHost(EngineConfig.DEFAULT, null, older).start(1, poisoned)) {
-            assertThat(solo.host.propose(1, new byte[] {'p'}, SoloHost.TIMEOUT)).failsWithin(SoloHost.TIMEOUT);
+            assertThat(solo.host.propose(1, new byte[] {'p'}, SoloHost.TIMEOUT, Routing.FORWARD))
+                    .failsWithin(SoloHost.TIMEOUT);
             solo.awaitStatus("quarantined");
             solo.host.groups().resume(1).join();
             assertThatThrownBy(() -> solo.host.startReplica(1, CounterMachine.factory()))

@@ -4,6 +4,7 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
@@ -30,7 +31,7 @@ class ReusedResultTest {
 
         List<CompletableFuture<ProposalResult>> calls = IntStream.range(0, 100)
                 .mapToObj(i -> i % 2 == 0
-                        ? fleet.host(1 + i % 3).propose(1, new byte[] {(byte) i}, TIMEOUT)
+                        ? fleet.host(1 + i % 3).propose(1, new byte[] {(byte) i}, TIMEOUT, Routing.FORWARD)
                         : fleet.host(1 + i % 3).sessions().propose(1, new byte[] {(byte) i}, TIMEOUT))
                 .toList();
 

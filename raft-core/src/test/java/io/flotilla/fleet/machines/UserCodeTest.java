@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.fleet.HangingMachine;
 import io.flotilla.fleet.SoloHost;
@@ -43,7 +44,7 @@ class UserCodeTest {
         HangingMachine hangs = new HangingMachine();
         try (SoloHost solo = new SoloHost(ENGINE, null)) {
             solo.start(1, hangs.inMemory()).start(2, CounterMachine.factory());
-            CompletableFuture<ProposalResult> hanging = solo.host.propose(1, HANG, SHORT);
+            CompletableFuture<ProposalResult> hanging = solo.host.propose(1, HANG, SHORT, Routing.FORWARD);
             solo.awaitStatus("STUCK: the state machine of [1:1]");
             assertThat(solo.host.info(1).status()).startsWith("STUCK").contains("thread apply-");
             assertThat(solo.host.info(2).status()).isEqualTo("ok");
@@ -52,13 +53,19 @@ class UserCodeTest {
                     .isInstanceOf(FlotillaException.Unavailable.class)
                     .hasMessageContaining("STUCK");
             for (int i = 1; i <= 50; i++) {
-                assertThat(solo.host.propose(2, PLAIN, SoloHost.TIMEOUT).join().value())
+                assertThat(solo.host
+                                .propose(2, PLAIN, SoloHost.TIMEOUT, Routing.FORWARD)
+                                .join()
+                                .value())
                         .isEqualTo(i);
             }
             hangs.letGo();
             await().atMost(SoloHost.TIMEOUT)
                     .until(() -> solo.host.info(1).status().equals("ok"));
-            assertThat(solo.host.propose(1, PLAIN, SoloHost.TIMEOUT).join().value())
+            assertThat(solo.host
+                            .propose(1, PLAIN, SoloHost.TIMEOUT, Routing.FORWARD)
+                            .join()
+                            .value())
                     .isEqualTo(2);
         }
         assertThat(hangs.isClosed()).isTrue();
@@ -69,7 +76,7 @@ class UserCodeTest {
         HangingMachine hangs = new HangingMachine();
         try (SoloHost solo = new SoloHost(ENGINE.withWorkers(1, 1).withStuckAfterMs(100_000), null)) {
             solo.start(1, hangs.inMemory()).start(2, new HangingMachine().concurrent());
-            CompletableFuture<ProposalResult> hanging = solo.host.propose(1, HANG, SoloHost.TIMEOUT);
+            CompletableFuture<ProposalResult> hanging = solo.host.propose(1, HANG, SoloHost.TIMEOUT, Routing.FORWARD);
             await().atMost(SoloHost.TIMEOUT).until(() -> solo.host.info(1).commitIndex() >= 3);
             List<CompletableFuture<?>> reads = new ArrayList<>();
             for (int i = 0; i < 10; i++) {
@@ -89,7 +96,10 @@ class UserCodeTest {
             solo.start(1, hangs.concurrent());
             CompletableFuture<Object> hanging = solo.host.read(1, "hang", SHORT);
             assertDeadline(hanging, Outcome.NOT_APPLIED);
-            assertThat(solo.host.propose(1, PLAIN, SoloHost.TIMEOUT).join().value())
+            assertThat(solo.host
+                            .propose(1, PLAIN, SoloHost.TIMEOUT, Routing.FORWARD)
+                            .join()
+                            .value())
                     .isEqualTo(1);
             solo.awaitStatus("thread read-0");
             assertThat(solo.host.read(1, "count", SoloHost.TIMEOUT).join()).isEqualTo(1L);
@@ -122,7 +132,7 @@ class UserCodeTest {
             CompletableFuture<Object> hanging = solo.host.read(1, "hang", SoloHost.TIMEOUT);
             solo.awaitStatus("STUCK");
             CompletableFuture<Object> behind = solo.host.read(1, "count", SoloHost.TIMEOUT);
-            CompletableFuture<ProposalResult> failing = solo.host.propose(1, FAIL, SoloHost.TIMEOUT);
+            CompletableFuture<ProposalResult> failing = solo.host.propose(1, FAIL, SoloHost.TIMEOUT, Routing.FORWARD);
             await().atMost(SoloHost.TIMEOUT).until(() -> solo.host.info(1).commitIndex() >= 3);
             machine.letGo();
             assertThat(hanging).succeedsWithin(SoloHost.TIMEOUT).isEqualTo(0L);
@@ -146,7 +156,7 @@ class UserCodeTest {
         SoloHost solo = new SoloHost(ENGINE.withWorkers(1, 2), null)
                 .start(1, hangs.inMemory())
                 .start(2, lookups.inMemory());
-        CompletableFuture<ProposalResult> hanging = solo.host.propose(1, HANG, SoloHost.TIMEOUT);
+        CompletableFuture<ProposalResult> hanging = solo.host.propose(1, HANG, SoloHost.TIMEOUT, Routing.FORWARD);
         CompletableFuture<Object> lookup = solo.host.read(2, "hang", SoloHost.TIMEOUT);
         solo.awaitStatus("the state machine of [1:1]");
         solo.awaitStatus("the state machine of [2:1]");
@@ -173,7 +183,7 @@ class UserCodeTest {
                 .start(1, busy.inMemory())
                 .start(2, closes.inMemory());
         closes.whenClosed(busy::letGo);
-        CompletableFuture<ProposalResult> update = solo.host.propose(1, HANG, SoloHost.TIMEOUT);
+        CompletableFuture<ProposalResult> update = solo.host.propose(1, HANG, SoloHost.TIMEOUT, Routing.FORWARD);
         await().atMost(SoloHost.TIMEOUT).until(() -> solo.host.info(1).commitIndex() >= 3);
         solo.close();
         assertThat(update).isDone();
@@ -198,7 +208,7 @@ class UserCodeTest {
                 .start(1, fails.inMemory())
                 .start(2, closes.inMemory());
         closes.whenClosed(fails::letGo);
-        CompletableFuture<ProposalResult> update = solo.host.propose(1, FAIL, SoloHost.TIMEOUT);
+        CompletableFuture<ProposalResult> update = solo.host.propose(1, FAIL, SoloHost.TIMEOUT, Routing.FORWARD);
         solo.awaitStatus("STUCK");
         solo.close();
         assertThat(update).isDone();
@@ -229,7 +239,7 @@ class UserCodeTest {
         HangingMachine lookups = new HangingMachine();
         try (SoloHost solo = new SoloHost(ENGINE, null)) {
             solo.start(1, updates.inMemory()).start(2, lookups.concurrent());
-            CompletableFuture<ProposalResult> update = solo.host.propose(1, HANG, PATIENT);
+            CompletableFuture<ProposalResult> update = solo.host.propose(1, HANG, PATIENT, Routing.FORWARD);
             CompletableFuture<Object> lookup = solo.host.read(2, "hang", PATIENT);
             solo.awaitStatus("the state machine of [1:1]");
             solo.awaitStatus("a lookup of [2:1]");
@@ -253,7 +263,7 @@ class UserCodeTest {
             HangingMachine machine = new HangingMachine();
             solo.start(1, machine.inMemory()).start(2, new HangingMachine().concurrent());
             List<CompletableFuture<?>> asked = new ArrayList<>();
-            asked.add(noting(solo.host.propose(1, HANG, SoloHost.TIMEOUT), threads));
+            asked.add(noting(solo.host.propose(1, HANG, SoloHost.TIMEOUT, Routing.FORWARD), threads));
             asked.add(noting(solo.host.read(2, "hang", Duration.ofMillis(30)), threads));
             asked.add(noting(solo.host.read(1, "count", SoloHost.TIMEOUT), threads));
             asked.add(noting(solo.host.transferLeadership(1, 7, SoloHost.TIMEOUT), threads));
@@ -284,7 +294,8 @@ class UserCodeTest {
         })) {
             solo.start(1, CounterMachine.factory());
             broken.set(true);
-            assertThat(solo.host.propose(1, PLAIN, SoloHost.TIMEOUT)).succeedsWithin(SoloHost.TIMEOUT);
+            assertThat(solo.host.propose(1, PLAIN, SoloHost.TIMEOUT, Routing.FORWARD))
+                    .succeedsWithin(SoloHost.TIMEOUT);
             assertThat(solo.host.read(1, "count", SoloHost.TIMEOUT))
                     .succeedsWithin(SoloHost.TIMEOUT)
                     .isEqualTo(1L);

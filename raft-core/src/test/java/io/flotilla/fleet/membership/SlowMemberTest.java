@@ -5,6 +5,7 @@ import static io.flotilla.statemachine.StateMachineKind.ON_DISK;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
@@ -47,7 +48,7 @@ class SlowMemberTest {
     @Test
     void busyGroupOnSlowLinksRemovesAVoter() {
         fleet.stage.setDelays(150);
-        writeDuring(leader.propose(1, Fleet.COMMAND, TIMEOUT)).join();
+        writeDuring(leader.propose(1, Fleet.COMMAND, TIMEOUT, Routing.FORWARD)).join();
         assertThat(writeDuring(leader.groups().removeMember(1, "h3", TIMEOUT))).isCompleted();
     }
 
@@ -97,7 +98,7 @@ class SlowMemberTest {
         var added = leader.groups().setMember(1, "h4", new MemberSpec(role, ""), Duration.ofSeconds(40));
         while (!added.isDone()) {
             for (int i = 0; i < 160; i++) {
-                var unused = leader.propose(1, Fleet.COMMAND, TIMEOUT);
+                var unused = leader.propose(1, Fleet.COMMAND, TIMEOUT, Routing.FORWARD);
                 fleet.stage.runFor(50);
             }
             fleet.stage.runFor(2_000);
@@ -114,7 +115,7 @@ class SlowMemberTest {
         var changed = leader.reconfigure(
                 1, Map.of("h2", MemberSpec.voter(""), "h4", MemberSpec.voter("")), Duration.ofSeconds(30));
         while (!changed.isDone() && !leader.info(1).membership().isJoint()) {
-            var unused = leader.propose(1, Fleet.COMMAND, TIMEOUT);
+            var unused = leader.propose(1, Fleet.COMMAND, TIMEOUT, Routing.FORWARD);
             fleet.stage.runFor(10);
         }
         fleet.stage.setDelays(oneWayMs);
@@ -126,7 +127,7 @@ class SlowMemberTest {
 
     private CompletableFuture<?> writeDuring(CompletableFuture<?> call) {
         while (!call.isDone()) {
-            var unused = leader.propose(1, Fleet.COMMAND, TIMEOUT);
+            var unused = leader.propose(1, Fleet.COMMAND, TIMEOUT, Routing.FORWARD);
             fleet.stage.runFor(10);
         }
         return call;

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.Routing;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.model.Membership;
 import java.time.Duration;
@@ -36,7 +37,7 @@ class WaitingChangesTest {
         CompletableFuture<Membership> added = fleet.host(caller).groups().addMember(1, "h5", "", LONG);
 
         assertGroupSleeps();
-        fleet.await(fleet.host(3).propose(1, COMMAND, TIMEOUT));
+        fleet.await(fleet.host(3).propose(1, COMMAND, TIMEOUT, Routing.FORWARD));
         assertGroupSleeps();
         fleet.start(5);
 

@@ -11,6 +11,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.ReplicaRole;
+import io.flotilla.Routing;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.model.MemberSpec;
 import org.junit.jupiter.api.BeforeEach;
@@ -56,7 +57,9 @@ class WitnessTest {
         long lastIndex = fleet.host(3).info(1).lastIndex();
         fleet.mute(1, 2);
         fleet.assertFails(
-                fleet.host(1).propose(1, COMMAND, SHORT), FlotillaException.DeadlineExceeded.class, Outcome.UNKNOWN);
+                fleet.host(1).propose(1, COMMAND, SHORT, Routing.FORWARD),
+                FlotillaException.DeadlineExceeded.class,
+                Outcome.UNKNOWN);
         assertThat(fleet.host(3).info(1).lastIndex()).isEqualTo(lastIndex);
 
         fleet.crash(1);

@@ -4,6 +4,7 @@ import static io.flotilla.fleet.Fleet.COMMAND;
 import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.Routing;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.statemachine.StateMachineKind;
@@ -36,7 +37,7 @@ class BlockedHandOverTest {
         CompletableFuture<List<Long>> drain = drainWithBacklog();
         fleet.stage.runFor(100);
         long lastIndex = fleet.host(1).info(1).lastIndex();
-        CompletableFuture<?> write = fleet.host(1).propose(1, COMMAND, TIMEOUT);
+        CompletableFuture<?> write = fleet.host(1).propose(1, COMMAND, TIMEOUT, Routing.FORWARD);
         fleet.stage.runFor(HELD_MS - 1_000);
         assertThat(fleet.host(2).leader(1).hostId()).isEqualTo("h1");
         assertThat(fleet.host(1).info(1).lastIndex()).isEqualTo(lastIndex);
@@ -130,7 +131,7 @@ class BlockedHandOverTest {
         long untilNs = fleet.stage.world().nowNs() + HELD_MS * 1_000_000;
         fleet.stage.world().network().link(1, 2).holdData(untilNs);
         fleet.stage.world().network().link(1, 3).holdData(untilNs);
-        var unused = fleet.host(1).propose(1, COMMAND, TIMEOUT);
+        var unused = fleet.host(1).propose(1, COMMAND, TIMEOUT, Routing.FORWARD);
         fleet.stage.runFor(10);
         return fleet.host(1).drain(Duration.ofSeconds(20));
     }

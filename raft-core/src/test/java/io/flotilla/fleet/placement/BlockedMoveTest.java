@@ -6,6 +6,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.HostCounter;
@@ -120,7 +121,7 @@ class BlockedMoveTest {
     void joinerThatLosesItsLeaderWithOnlyOldEntriesIsReported() {
         fleet.create(UNMANAGED, 3);
         for (int i = 0; i < 40; i++) {
-            fleet.await(fleet.host(1).propose(UNMANAGED, new byte[100_000], TIMEOUT));
+            fleet.await(fleet.host(1).propose(UNMANAGED, new byte[100_000], TIMEOUT, Routing.FORWARD));
         }
         update(config -> config.withHost("h4", HOST));
         fleet.stage.setDelay("h4", "h1", 40);
@@ -173,7 +174,7 @@ class BlockedMoveTest {
                 .startReplica(
                         GroupConfig.founding(UNMANAGED, 1, Map.of(1L, "h4")),
                         fleet.disk("h4", UNMANAGED).factory());
-        fleet.await(fleet.host(4).propose(UNMANAGED, COMMAND, TIMEOUT));
+        fleet.await(fleet.host(4).propose(UNMANAGED, COMMAND, TIMEOUT, Routing.FORWARD));
         fleet.await(fleet.host(4).groups().stopReplica(UNMANAGED));
 
         update(config -> config.withHost("h4", HOST.withLeaving(true)));
@@ -220,7 +221,7 @@ class BlockedMoveTest {
     private void fillLogStore(String hostId) {
         fleet.stage.disk(hostId).setFull(true);
         for (long group = 1; group <= GROUPS; group++) {
-            var unused = fleet.host(1).propose(group, COMMAND, TIMEOUT);
+            var unused = fleet.host(1).propose(group, COMMAND, TIMEOUT, Routing.FORWARD);
         }
         fleet.stage.runFor(15_000);
     }
@@ -229,7 +230,7 @@ class BlockedMoveTest {
         for (long group = 1; group <= GROUPS; group++) {
             long id = group;
             for (int i = 0; i < 3; i++) {
-                fleet.await(fleet.host(1).propose(id, COMMAND, TIMEOUT));
+                fleet.await(fleet.host(1).propose(id, COMMAND, TIMEOUT, Routing.FORWARD));
             }
             for (int number = 1; number <= 3; number++) {
                 NodeHost host = fleet.host(number);

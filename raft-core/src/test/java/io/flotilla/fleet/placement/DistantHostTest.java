@@ -2,6 +2,7 @@ package io.flotilla.fleet.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.Routing;
 import io.flotilla.config.LeaderBalancing;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.placement.PlacementConfig;
@@ -62,7 +63,7 @@ class DistantHostTest {
         assertThat(ledBy("h3")).containsExactly(1L);
 
         // After the connections break, the leader must probe both voters. Only its heartbeats get through.
-        var unused = fleet.host(3).propose(1, Fleet.COMMAND, Fleet.TIMEOUT);
+        var unused = fleet.host(3).propose(1, Fleet.COMMAND, Fleet.TIMEOUT, Routing.FORWARD);
         fleet.stage.runFor(10);
         fleet.stage.partition(List.of("h3"), List.of("h1", "h2"));
         fleet.stage.runFor(100);
@@ -89,7 +90,7 @@ class DistantHostTest {
         fleet.await(fleet.host(2).drain(Fleet.TIMEOUT));
         long untilNs = fleet.stage.world().nowNs() + 3_000_000_000L;
         fleet.stage.world().network().link(3, 1).holdData(untilNs);
-        var unused = fleet.host(3).propose(1, Fleet.COMMAND, Fleet.TIMEOUT);
+        var unused = fleet.host(3).propose(1, Fleet.COMMAND, Fleet.TIMEOUT, Routing.FORWARD);
         preferredForFirstGroup = Set.of();
         fleet.stage.runFor(1_100);
 
@@ -161,7 +162,7 @@ class DistantHostTest {
 
     private void write(int seconds) {
         for (int i = 0; i < 4 * seconds; i++) {
-            var unused = fleet.host(1).propose(1 + i % GROUPS, Fleet.COMMAND, Fleet.TIMEOUT);
+            var unused = fleet.host(1).propose(1 + i % GROUPS, Fleet.COMMAND, Fleet.TIMEOUT, Routing.FORWARD);
             fleet.stage.runFor(250);
         }
     }

@@ -11,6 +11,7 @@ import io.flotilla.GroupState;
 import io.flotilla.Groups;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
+import io.flotilla.Routing;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
@@ -188,7 +189,9 @@ class GroupRegistryTest {
         fleet.wipe(5);
 
         fleet.assertFails(
-                fleet.host(1).propose(1, COMMAND, TIMEOUT), FlotillaException.UnknownGroup.class, Outcome.NOT_APPLIED);
+                fleet.host(1).propose(1, COMMAND, TIMEOUT, Routing.FORWARD),
+                FlotillaException.UnknownGroup.class,
+                Outcome.NOT_APPLIED);
         assertThat(state(1)).isEqualTo(GroupState.ACTIVE);
         assertThat(state(2)).isEqualTo(GroupState.ABSENT);
         fleet.assertFails(groups(5).create(1, TIMEOUT), FlotillaException.DeadlineExceeded.class, Outcome.UNKNOWN);

@@ -10,6 +10,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.ReplicaRole;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.LeaderBalancing;
 import io.flotilla.fleet.Fleet;
@@ -81,7 +82,7 @@ class LeaderPlacementTest {
     }
 
     private static CompletableFuture<ProposalResult> writeRepeatedly(NodeHost host, long group, int times) {
-        CompletableFuture<ProposalResult> write = host.propose(group, COMMAND, TIMEOUT);
+        CompletableFuture<ProposalResult> write = host.propose(group, COMMAND, TIMEOUT, Routing.FORWARD);
         return times == 1 ? write : write.thenCompose(result -> writeRepeatedly(host, group, times - 1));
     }
 

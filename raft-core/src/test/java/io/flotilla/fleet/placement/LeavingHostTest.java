@@ -5,6 +5,7 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.Routing;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.placement.PlacementConfig;
@@ -82,7 +83,7 @@ class LeavingHostTest {
     void earlierSnapshotFailureOfTheLeaderDoesNotKeepAFailedJoin() {
         fleet.start(5);
         for (int i = 0; i < 5; i++) {
-            fleet.await(fleet.host(1).propose(1, COMMAND, TIMEOUT));
+            fleet.await(fleet.host(1).propose(1, COMMAND, TIMEOUT, Routing.FORWARD));
         }
         fleet.compact(1, 2, 3);
         fleet.write(1);

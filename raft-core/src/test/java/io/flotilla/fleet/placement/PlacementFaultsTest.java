@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
 import io.flotilla.ReplicaRole;
+import io.flotilla.Routing;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.placement.Placement;
@@ -174,7 +175,7 @@ class PlacementFaultsTest {
 
     private void writeToAll() {
         LongStream.rangeClosed(1, GROUPS)
-                .forEach(group -> fleet.await(fleet.host(1).propose(group, COMMAND, TIMEOUT)));
+                .forEach(group -> fleet.await(fleet.host(1).propose(group, COMMAND, TIMEOUT, Routing.FORWARD)));
     }
 
     private long replicas(int host) {

@@ -5,6 +5,7 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static io.flotilla.statemachine.StateMachineKind.IN_MEMORY;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.Routing;
 import io.flotilla.config.LeaderBalancing;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.placement.Placement;
@@ -115,7 +116,7 @@ class PreferredHostFaultsTest {
         long endMs = fleet.stage.nowMs() + 1_000L * seconds;
         while (fleet.stage.nowMs() < endMs) {
             long startMs = fleet.stage.nowMs();
-            fleet.until(fleet.host(1).propose(1, COMMAND, Duration.ofSeconds(3))::isDone);
+            fleet.until(fleet.host(1).propose(1, COMMAND, Duration.ofSeconds(3), Routing.FORWARD)::isDone);
             long elapsedMs = fleet.stage.nowMs() - startMs;
             blockedMs += elapsedMs > 200 ? elapsedMs : 0;
             fleet.stage.runFor(100);

@@ -7,6 +7,7 @@ import static io.flotilla.fleet.Fleet.limits;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.fleet.Fleet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -50,7 +51,7 @@ class TransferPacingTest {
     void stalledLogStoreStartsALimitedNumberOfTransfersEachSecond() {
         groups.stage.hangStore("h1", true);
         groups.ids().forEach(group -> {
-            var unused = leader.propose(group, COMMAND, TIMEOUT);
+            var unused = leader.propose(group, COMMAND, TIMEOUT, Routing.FORWARD);
         });
 
         for (int second = 1; second <= 9; second++) {
@@ -62,7 +63,7 @@ class TransferPacingTest {
 
         groups.poll(() -> ledByOtherHosts() == COUNT, 5_000);
         awaitAll(groups.ids()
-                .mapToObj(group -> groups.stage.host("h2").propose(group, COMMAND, TIMEOUT))
+                .mapToObj(group -> groups.stage.host("h2").propose(group, COMMAND, TIMEOUT, Routing.FORWARD))
                 .toList());
     }
 

@@ -2,6 +2,7 @@ package io.flotilla.fleet.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.Routing;
 import io.flotilla.config.LeaderBalancing;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.statemachine.StateMachineKind;
@@ -61,7 +62,7 @@ class UnreachableHostTest {
 
         fleet.stage.world().network().setBandwidth(1, 3000);
         for (int i = 0; i < 400; i++) {
-            var unused = fleet.host(2).propose(1 + i % GROUPS, new byte[30_000], Fleet.TIMEOUT);
+            var unused = fleet.host(2).propose(1 + i % GROUPS, new byte[30_000], Fleet.TIMEOUT, Routing.FORWARD);
             fleet.stage.runFor(50);
         }
         assertThat(LongStream.rangeClosed(1, GROUPS)

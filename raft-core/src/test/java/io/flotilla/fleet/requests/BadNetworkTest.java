@@ -31,7 +31,7 @@ class BadNetworkTest {
         List<CompletableFuture<Object>> reads = new ArrayList<>();
         for (int i = 0; i < 200; i++) {
             long replica = i % 3 + 1L;
-            proposals.add(sim.host(replica).propose(1, new byte[] {(byte) i}, SHORT));
+            proposals.add(sim.host(replica).propose(1, new byte[] {(byte) i}, SHORT, Routing.FORWARD));
             reads.add(sim.host(replica).read(1, "count", SHORT));
             sim.stage.runFor(20);
         }
@@ -191,7 +191,7 @@ class BadNetworkTest {
         CompletableFuture<?> transfer = sim.host(leader).transferLeadership(1, target, Fleet.MEDIUM);
         List<CompletableFuture<ProposalResult>> all = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
-            all.add(sim.host(i % 3 + 1).propose(1, new byte[] {(byte) i}, Fleet.MEDIUM));
+            all.add(sim.host(i % 3 + 1).propose(1, new byte[] {(byte) i}, Fleet.MEDIUM, Routing.FORWARD));
             if (i % 10 == 0) {
                 sim.stage.runFor(1);
             }

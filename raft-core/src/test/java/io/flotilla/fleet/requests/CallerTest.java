@@ -7,6 +7,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.engine.StepWorker;
 import io.flotilla.fleet.Fleet;
@@ -75,8 +76,8 @@ class CallerTest {
         CompletableFuture<ProposalResult> derived = sim.propose(1, 1, "three")
                 .thenApply(done -> sim.propose(1, 1, "four").thenApply(x -> x).join());
         assertThat(sim.failure(derived)).hasCauseInstanceOf(FlotillaException.WouldDeadlock.class);
-        CompletableFuture<ProposalResult> chained =
-                sim.propose(1, 1, "five").thenCompose(done -> sim.host(1).propose(1, ONE, Fleet.MEDIUM));
+        CompletableFuture<ProposalResult> chained = sim.propose(1, 1, "five")
+                .thenCompose(done -> sim.host(1).propose(1, ONE, Fleet.MEDIUM, Routing.FORWARD));
         assertThat(sim.await(chained).value()).isEqualTo(6);
     }
 
@@ -128,7 +129,7 @@ class CallerTest {
         sim.stage.setDelay("h" + follower, "h" + leader, 2000);
         List<CompletableFuture<ProposalResult>> all = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
-            all.add(sim.host(follower).propose(1, new byte[1_000_000], Duration.ofMillis(400)));
+            all.add(sim.host(follower).propose(1, new byte[1_000_000], Duration.ofMillis(400), Routing.FORWARD));
             sim.stage.runFor(1);
         }
         long busy = all.stream().filter(CompletableFuture::isDone).count();
@@ -152,10 +153,10 @@ class CallerTest {
         }
         List<CompletableFuture<ProposalResult>> all = new ArrayList<>();
         for (int i = 0; i < 67; i++) {
-            all.add(sim.host(leader).propose(1, new byte[1_000_000], Fleet.MEDIUM));
+            all.add(sim.host(leader).propose(1, new byte[1_000_000], Fleet.MEDIUM, Routing.FORWARD));
         }
         CompletableFuture<ProposalResult> forwarded =
-                sim.host(leader % 3 + 1).propose(1, new byte[1_000_000], Fleet.MEDIUM);
+                sim.host(leader % 3 + 1).propose(1, new byte[1_000_000], Fleet.MEDIUM, Routing.FORWARD);
         sim.stage.runFor(100);
         assertThat(forwarded).as("refused by the leader's host").isDone();
         assertThat(sim.failure(forwarded)).isInstanceOf(FlotillaException.Busy.class);
@@ -247,8 +248,10 @@ class CallerTest {
         long leader = sim.leaderOf(1, 1);
         sim.stage.crash("h" + (leader % 3 + 1));
         sim.stage.crash("h" + ((leader + 1) % 3 + 1));
-        CompletableFuture<ProposalResult> early = sim.host(leader).propose(1, ONE, Duration.ofMillis(100));
-        CompletableFuture<ProposalResult> later = sim.host(leader).propose(1, ONE, Duration.ofSeconds(10));
+        CompletableFuture<ProposalResult> early =
+                sim.host(leader).propose(1, ONE, Duration.ofMillis(100), Routing.FORWARD);
+        CompletableFuture<ProposalResult> later =
+                sim.host(leader).propose(1, ONE, Duration.ofSeconds(10), Routing.FORWARD);
         sim.stage.runFor(125);
         assertThat(early).as("25 ms after its deadline").isDone();
         assertThat(sim.failure(early)).isInstanceOf(FlotillaException.DeadlineExceeded.class);
@@ -299,7 +302,7 @@ class CallerTest {
         assertThat(sim.failure(sim.host(1).groups().stopReplica(1))).isInstanceOf(FlotillaException.Stopped.class);
         assertThatThrownBy(() -> sim.host(1).startReplica(GroupConfig.restart(1, 1), CounterMachine.factory()))
                 .isInstanceOf(FlotillaException.Stopped.class);
-        assertThat(sim.host(1).propose(1, ONE, Fleet.MEDIUM)).isCompletedExceptionally();
+        assertThat(sim.host(1).propose(1, ONE, Fleet.MEDIUM, Routing.FORWARD)).isCompletedExceptionally();
     }
 
     /** Nothing else may wake the worker: its host receives no messages, and idle leaders rarely send any. */
@@ -316,7 +319,7 @@ class CallerTest {
                 sim.stage.setLoss("h" + other, "h" + asked, 100);
             }
         }
-        CompletableFuture<?> late = sim.host(asked).propose(1, ONE, Duration.ofMillis(130));
+        CompletableFuture<?> late = sim.host(asked).propose(1, ONE, Duration.ofMillis(130), Routing.FORWARD);
         sim.stage.runFor(125);
         assertThat(late).as("before its deadline").isNotDone();
         sim.stage.runFor(30);

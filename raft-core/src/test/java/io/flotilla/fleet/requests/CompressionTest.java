@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.Routing;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.HostCounter;
@@ -42,12 +43,12 @@ class CompressionTest {
         fleet.start(3);
         assertThat(fleet.count(3)).isEqualTo(1L);
         assertThat(fleet.host(3).reads().log(1, index, 1).get(0).command()).isEqualTo(command);
-        fleet.await(fleet.host(3).propose(1, command, TIMEOUT));
+        fleet.await(fleet.host(3).propose(1, command, TIMEOUT, Routing.FORWARD));
         assertThat(fleet.count(3)).isEqualTo(2L);
         assertThat(fleet.host(3).info().counters().get("log_bytes")).isLessThan(5_000);
 
         fleet.await(fleet.host(3).groups().setCompression(1, Compression.NONE, TIMEOUT));
-        fleet.await(fleet.host(3).propose(1, command, TIMEOUT));
+        fleet.await(fleet.host(3).propose(1, command, TIMEOUT, Routing.FORWARD));
         assertThat(fleet.count(3)).isEqualTo(3L);
         assertThat(fleet.host(3).info().counters().get("log_bytes")).isGreaterThan(100_000);
     }
@@ -72,7 +73,7 @@ class CompressionTest {
         awaitAsleep();
         fleet.await(set(4, Compression.LZ4));
         awaitAsleep();
-        fleet.await(fleet.host(2).propose(1, new byte[100_000], TIMEOUT));
+        fleet.await(fleet.host(2).propose(1, new byte[100_000], TIMEOUT, Routing.FORWARD));
         assertThat(fleet.count(3)).isEqualTo(1L);
         assertThat(fleet.host(3).info().counters().get("log_bytes")).isLessThan(5_000);
     }
@@ -93,7 +94,7 @@ class CompressionTest {
 
         List<CompletableFuture<?>> calls = new ArrayList<>();
         for (int i = 0; i < 6; i++) {
-            calls.add(fleet.host(1 + i % 3).propose(1, new byte[1_000], TIMEOUT));
+            calls.add(fleet.host(1 + i % 3).propose(1, new byte[1_000], TIMEOUT, Routing.FORWARD));
             calls.add(set(1 + i % 3, i % 2 == 0 ? Compression.NONE : Compression.LZ4));
         }
         calls.forEach(fleet::await);
@@ -120,7 +121,7 @@ class CompressionTest {
         fleet.start(3);
         assertThat(fleet.count(3)).isEqualTo(2L);
         assertThat(fleet.host(1).health().toString()).contains("cannot be decompressed");
-        fleet.await(fleet.host(1).propose(2, Fleet.COMMAND, TIMEOUT));
+        fleet.await(fleet.host(1).propose(2, Fleet.COMMAND, TIMEOUT, Routing.FORWARD));
     }
 
     /** Restarts h1 as the leader. Each later read of its log returns a corrupt block that starts one entry early. */

@@ -6,6 +6,7 @@ import static io.flotilla.fleet.Fleet.SHORT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.fleet.Fleet;
 import java.util.ArrayList;
@@ -25,7 +26,7 @@ class ForwardedTimeoutTest {
         List<CompletableFuture<?>> results = new ArrayList<>();
         for (int batch = 0; batch < 100; batch++) {
             for (int i = 0; i < 1_000; i++) {
-                results.add(follower.propose(1, COMMAND, SHORT));
+                results.add(follower.propose(1, COMMAND, SHORT, Routing.FORWARD));
             }
             groups.stage.runFor(1);
         }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.GroupInfo;
 import io.flotilla.Groups;
 import io.flotilla.LogPosition;
+import io.flotilla.Routing;
 import io.flotilla.codec.LogFetch;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.HostCallRecorder;
@@ -50,7 +51,7 @@ class HostCallFormatsTest {
         fleet.stage.runFor(2_000);
         fleet.await(groups(4).create(GROUP, MEMBERS, TIMEOUT));
         fleet.await(groups(4).transferLeadership(GROUP, "h1", TIMEOUT));
-        fleet.await(fleet.host(1).propose(GROUP, Fleet.COMMAND, TIMEOUT));
+        fleet.await(fleet.host(1).propose(GROUP, Fleet.COMMAND, TIMEOUT, Routing.FORWARD));
         fleet.stage.runFor(1_000);
     }
 

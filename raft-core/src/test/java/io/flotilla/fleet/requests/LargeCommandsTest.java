@@ -12,6 +12,7 @@ import io.flotilla.LogEntry;
 import io.flotilla.LogPosition;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
 import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
 import io.flotilla.codec.HostRequest.RequestPiece;
@@ -80,7 +81,7 @@ class LargeCommandsTest {
         fleet.stage.setDelays(40);
         Duration timeout = Duration.ofSeconds(25);
 
-        assertEchoed(fleet.await(fleet.host(host).propose(1, LARGE, timeout)));
+        assertEchoed(fleet.await(fleet.host(host).propose(1, LARGE, timeout, Routing.FORWARD)));
         assertEchoed(fleet.await(fleet.host(host).sessions().propose(1, LARGE, timeout)));
         assertEchoed(fleet.await(
                 fleet.host(1).proposeInTerm(1, fleet.host(1).leader(1).term(), LARGE, timeout)));
@@ -107,14 +108,14 @@ class LargeCommandsTest {
     @Test
     void messageAboveTheLimitOfEitherHostIsRefused() {
         byte[] tooLarge = new byte[LIMIT + 1];
-        assertTooBig(fleet.host(2).propose(1, tooLarge, TIMEOUT));
+        assertTooBig(fleet.host(2).propose(1, tooLarge, TIMEOUT, Routing.FORWARD));
         assertTooBig(fleet.host(2).sessions().propose(1, tooLarge, TIMEOUT));
         assertTooBig(fleet.host(2).reads().onLeader(1, tooLarge, TIMEOUT));
 
         lowerLimit(3);
         fleet.await(fleet.host(1).transferLeadership(1, 3, TIMEOUT));
 
-        assertTooBig(fleet.host(2).propose(1, LARGE, TIMEOUT));
+        assertTooBig(fleet.host(2).propose(1, LARGE, TIMEOUT, Routing.FORWARD));
         // A prepared command may have run through another host.
         SessionCommand prepared = fleet.await(fleet.host(2).sessions().prepare(1, LARGE, TIMEOUT));
         fleet.assertFails(
@@ -143,7 +144,7 @@ class LargeCommandsTest {
         fleet.assertFails(
                 fleet.host(2).propose(command, TIMEOUT), FlotillaException.ResultUnavailable.class, Outcome.APPLIED);
         fleet.assertFails(
-                fleet.host(3).propose(1, Fleet.COMMAND, TIMEOUT),
+                fleet.host(3).propose(1, Fleet.COMMAND, TIMEOUT, Routing.FORWARD),
                 FlotillaException.ResultUnavailable.class,
                 Outcome.APPLIED);
 
@@ -177,7 +178,7 @@ class LargeCommandsTest {
     @Test
     void readsAndSnapshotsInsideACommandSeeTheStateBeforeIt() {
         CompletableFuture<ProposalResult> result =
-                startCommittingParts(() -> fleet.host(1).propose(1, LARGE, Duration.ofMinutes(1)));
+                startCommittingParts(() -> fleet.host(1).propose(1, LARGE, Duration.ofMinutes(1), Routing.FORWARD));
         long committedPart = fleet.host(1).info(1).commitIndex();
 
         assertThat(fleet.await(fleet.host(1).reads().atIndex(1, committedPart, "state", TIMEOUT)))
@@ -197,7 +198,7 @@ class LargeCommandsTest {
         fleet.await(fleet.host(1).groups().setMember(1, "h4", MemberSpec.witness(""), TIMEOUT));
         fleet.crash(3);
         throwing.add("h2");
-        CompletableFuture<ProposalResult> result = fleet.host(1).propose(1, LARGE, TIMEOUT);
+        CompletableFuture<ProposalResult> result = fleet.host(1).propose(1, LARGE, TIMEOUT, Routing.FORWARD);
         fleet.until(() -> fleet.host(2).info(1).status().startsWith("quarantined"));
         assertEchoed(fleet.await(result));
 
@@ -217,7 +218,10 @@ class LargeCommandsTest {
         peer.send("h1", piece(2, uid, LIMIT, 200));
         peer.send("h1", piece(3, uid, LIMIT, LIMIT - 100));
         peer.send("h1", piece(4, uid, LIMIT, 0));
-        fleet.assertFails(fleet.host(2).propose(1, LARGE, TIMEOUT), FlotillaException.Busy.class, Outcome.NOT_APPLIED);
+        fleet.assertFails(
+                fleet.host(2).propose(1, LARGE, TIMEOUT, Routing.FORWARD),
+                FlotillaException.Busy.class,
+                Outcome.NOT_APPLIED);
 
         fleet.stage.runFor(31_000);
 
@@ -225,7 +229,7 @@ class LargeCommandsTest {
                 .hasOnlyElementsOfType(HostResponse.Failed.class)
                 .extracting(HostResponse::requestId)
                 .containsExactly(1L, 2L, 3L, 4L);
-        assertEchoed(fleet.await(fleet.host(2).propose(1, LARGE, TIMEOUT)));
+        assertEchoed(fleet.await(fleet.host(2).propose(1, LARGE, TIMEOUT, Routing.FORWARD)));
         assertApplied(1, 1);
     }
 

@@ -6,6 +6,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.LogEntry;
 import io.flotilla.LogPosition;
 import io.flotilla.Outcome;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.statemachine.Command;
@@ -60,7 +61,7 @@ class LargeRequestsTest {
     void partlySentCommandGoesToTheNextLeader() {
         Fleet fleet = start(8 * MIB, 64 * MIB);
         setBandwidth(fleet, 100_000);
-        var call = fleet.host(2).propose(1, new byte[8 * MIB], LONG);
+        var call = fleet.host(2).propose(1, new byte[8 * MIB], LONG, Routing.FORWARD);
         fleet.stage.runFor(20);
         isolateLeader(fleet);
 
@@ -74,7 +75,7 @@ class LargeRequestsTest {
         fleet.await(fleet.host(2).sessions().propose(1, new byte[2 * MIB], LONG));
         fleet.stage.setDelays(40);
         long before = fleet.host(1).info(1).lastIndex();
-        var plain = fleet.host(3).propose(1, new byte[2 * MIB], Duration.ofSeconds(15));
+        var plain = fleet.host(3).propose(1, new byte[2 * MIB], Duration.ofSeconds(15), Routing.FORWARD);
         fleet.until(() -> fleet.host(1).info(1).lastIndex() > before);
         isolateLeader(fleet);
         fleet.until(plain::isDone);
@@ -96,7 +97,7 @@ class LargeRequestsTest {
     void subscriberLeavesASilentSource() {
         Fleet fleet = start(8 * MIB, 64 * MIB);
         long from = fleet.await(fleet.host(1).reads().endPosition(1, LONG)).nextIndex();
-        fleet.await(fleet.host(1).propose(1, new byte[2 * MIB], LONG));
+        fleet.await(fleet.host(1).propose(1, new byte[2 * MIB], LONG, Routing.FORWARD));
         setBandwidth(fleet, 10_000);
         List<LogEntry> received = new ArrayList<>();
         fleet.host(4).reads().subscribe(1, LogPosition.ofIndex(from)).subscribe(new Flow.Subscriber<LogEntry>() {
@@ -129,11 +130,11 @@ class LargeRequestsTest {
         Fleet fleet = start(4 * MIB, 8 * MIB);
         setBandwidth(fleet, 100_000);
         resultBytes = 3 * MIB;
-        var first = fleet.host(2).propose(1, Fleet.COMMAND, LONG);
-        var second = fleet.host(2).propose(1, Fleet.COMMAND, LONG);
+        var first = fleet.host(2).propose(1, Fleet.COMMAND, LONG, Routing.FORWARD);
+        var second = fleet.host(2).propose(1, Fleet.COMMAND, LONG, Routing.FORWARD);
         fleet.stage.runFor(50);
-        var beyondTheLimit = fleet.host(2).propose(1, Fleet.COMMAND, LONG);
-        var ofAnotherHost = fleet.host(3).propose(1, Fleet.COMMAND, LONG);
+        var beyondTheLimit = fleet.host(2).propose(1, Fleet.COMMAND, LONG, Routing.FORWARD);
+        var ofAnotherHost = fleet.host(3).propose(1, Fleet.COMMAND, LONG, Routing.FORWARD);
 
         assertThat(fleet.await(first).data()).hasSize(resultBytes);
         assertThat(fleet.await(second).data()).hasSize(resultBytes);
@@ -145,11 +146,11 @@ class LargeRequestsTest {
     void committedPartsCountAsProgress() {
         Fleet fleet = start(4 * MIB, 8 * MIB);
         setBandwidth(fleet, 8_000);
-        var large = fleet.host(1).propose(1, new byte[4 * MIB], LONG);
+        var large = fleet.host(1).propose(1, new byte[4 * MIB], LONG, Routing.FORWARD);
         List<CompletableFuture<?>> small = new ArrayList<>();
         for (int i = 0; i < 6; i++) {
             fleet.stage.runFor(500);
-            small.add(fleet.host(1).propose(1, new byte[100_000], LONG));
+            small.add(fleet.host(1).propose(1, new byte[100_000], LONG, Routing.FORWARD));
         }
 
         assertThat(large).isNotDone();
@@ -160,12 +161,12 @@ class LargeRequestsTest {
     @Test
     void largestCommandWaitsForAnElection() {
         Fleet fleet = start(4 * MIB, 8 * MIB);
-        fleet.await(fleet.host(1).propose(1, new byte[2 * MIB], LONG));
+        fleet.await(fleet.host(1).propose(1, new byte[2 * MIB], LONG, Routing.FORWARD));
         fleet.stage.runFor(500);
         fleet.crash(1);
         fleet.crash(3);
         fleet.stage.runFor(3_000);
-        var call = fleet.host(2).propose(1, new byte[4 * MIB], LONG);
+        var call = fleet.host(2).propose(1, new byte[4 * MIB], LONG, Routing.FORWARD);
         fleet.stage.runFor(3_000);
         fleet.start(3);
 
@@ -178,7 +179,7 @@ class LargeRequestsTest {
         setBandwidth(fleet, 4_000);
         fleet.await(fleet.host(1).sessions().propose(1, Fleet.COMMAND, LONG));
         long start = fleet.host(1).info(1).lastIndex();
-        fleet.await(fleet.host(1).propose(1, new byte[4 * MIB], LONG));
+        fleet.await(fleet.host(1).propose(1, new byte[4 * MIB], LONG, Routing.FORWARD));
         long middle = fleet.host(1).info(1).lastIndex();
         fleet.await(fleet.host(1).sessions().propose(1, new byte[4 * MIB], LONG));
 

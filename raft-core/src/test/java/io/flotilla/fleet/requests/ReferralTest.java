@@ -4,6 +4,7 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static io.flotilla.statemachine.StateMachineKind.IN_MEMORY;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.Routing;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
 import java.util.List;
@@ -89,7 +90,8 @@ class ReferralTest {
 
         fleet.host(4).startReplica(GroupConfig.founding(2, 1, Map.of(1L, "h4")), fleet.factory("h4", 2));
         fleet.stage.runFor(3_000);
-        assertThat(fleet.await(fleet.host(5).propose(2, Fleet.COMMAND, TIMEOUT)).value())
+        assertThat(fleet.await(fleet.host(5).propose(2, Fleet.COMMAND, TIMEOUT, Routing.FORWARD))
+                        .value())
                 .isOne();
     }
 }

@@ -48,7 +48,8 @@ class RequestTest {
                 sim.stage.crash("h" + other);
             }
         }
-        CompletableFuture<ProposalResult> proposal = sim.host(leader).propose(1, new byte[1], Duration.ofMillis(300));
+        CompletableFuture<ProposalResult> proposal =
+                sim.host(leader).propose(1, new byte[1], Duration.ofMillis(300), Routing.FORWARD);
         Throwable cause = sim.failure(proposal);
         assertThat(cause)
                 .isInstanceOfSatisfying(
@@ -67,7 +68,7 @@ class RequestTest {
                 sim.stage.crash("h" + other);
             }
         }
-        Throwable cause = sim.failure(sim.host(leader).propose(1, new byte[1], Duration.ofSeconds(9)));
+        Throwable cause = sim.failure(sim.host(leader).propose(1, new byte[1], Duration.ofSeconds(9), Routing.FORWARD));
         assertThat(cause)
                 .isInstanceOfSatisfying(
                         FlotillaException.LeadershipLost.class,
@@ -79,9 +80,10 @@ class RequestTest {
     void payloadCanBeReusedWhenProposeReturns() {
         Fleet sim = Fleet.ready(30, 2);
         byte[] used = {1};
-        CompletableFuture<ProposalResult> first = sim.host(1).propose(1, used, Fleet.MEDIUM);
+        CompletableFuture<ProposalResult> first = sim.host(1).propose(1, used, Fleet.MEDIUM, Routing.FORWARD);
         used[0] = 2;
-        CompletableFuture<ProposalResult> second = sim.host(1).propose(2, new byte[] {1}, Fleet.MEDIUM);
+        CompletableFuture<ProposalResult> second =
+                sim.host(1).propose(2, new byte[] {1}, Fleet.MEDIUM, Routing.FORWARD);
         assertThat(sim.await(first).index()).isEqualTo(sim.await(second).index());
         assertThat(sim.await(sim.host(1).read(1, "hash", Fleet.MEDIUM)))
                 .isEqualTo(sim.await(sim.host(1).read(2, "hash", Fleet.MEDIUM)));
@@ -94,22 +96,23 @@ class RequestTest {
                 .failsWithin(Duration.ZERO)
                 .withThrowableOfType(java.util.concurrent.ExecutionException.class)
                 .withCauseInstanceOf(FlotillaException.UnknownGroup.class);
-        assertThat(sim.host(1).propose(1, new byte[1], Duration.ZERO))
+        assertThat(sim.host(1).propose(1, new byte[1], Duration.ZERO, Routing.FORWARD))
                 .failsWithin(Duration.ZERO)
                 .withThrowableOfType(java.util.concurrent.ExecutionException.class)
                 .withCauseInstanceOf(FlotillaException.DeadlineExceeded.class);
-        assertThat(sim.host(1).propose(1, new byte[Limits.MAX_PAYLOAD_BYTES + 1], Fleet.MEDIUM))
+        assertThat(sim.host(1).propose(1, new byte[Limits.MAX_PAYLOAD_BYTES + 1], Fleet.MEDIUM, Routing.FORWARD))
                 .failsWithin(Duration.ZERO)
                 .withThrowableOfType(java.util.concurrent.ExecutionException.class)
                 .withCauseInstanceOf(FlotillaException.PayloadTooBig.class);
         assertThatThrownBy(() -> sim.host(1).read(1, nothing(), Fleet.MEDIUM))
                 .isInstanceOf(NullPointerException.class)
                 .hasMessageContaining("query");
-        assertThat(sim.await(sim.host(1).propose(1, new byte[Limits.MAX_PAYLOAD_BYTES], Fleet.MEDIUM))
+        assertThat(sim.await(sim.host(1).propose(1, new byte[Limits.MAX_PAYLOAD_BYTES], Fleet.MEDIUM, Routing.FORWARD))
                         .value())
                 .isEqualTo(1);
         Duration forEver = Duration.ofSeconds(Long.MAX_VALUE);
-        assertThat(sim.await(sim.host(1).propose(1, new byte[1], forEver)).value())
+        assertThat(sim.await(sim.host(1).propose(1, new byte[1], forEver, Routing.FORWARD))
+                        .value())
                 .isEqualTo(2);
     }
 
@@ -124,7 +127,7 @@ class RequestTest {
         long leader = sim.leaderOf(1, 1);
         List<CompletableFuture<ProposalResult>> all = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
-            all.add(sim.host(leader).propose(1, new byte[1_000_000], Fleet.MEDIUM));
+            all.add(sim.host(leader).propose(1, new byte[1_000_000], Fleet.MEDIUM, Routing.FORWARD));
         }
         sim.stage.runFor(6_000);
         assertThat(all).allMatch(CompletableFuture::isDone);
@@ -135,7 +138,7 @@ class RequestTest {
                 .isInstanceOf(FlotillaException.Busy.class)
                 .hasMessageContaining("limit");
         assertThat(sim.localCount(leader, 1)).isEqualTo(67L);
-        assertThat(sim.await(sim.host(leader).propose(1, new byte[1_000_000], Fleet.MEDIUM))
+        assertThat(sim.await(sim.host(leader).propose(1, new byte[1_000_000], Fleet.MEDIUM, Routing.FORWARD))
                         .value())
                 .isEqualTo(68);
     }
@@ -148,7 +151,7 @@ class RequestTest {
         sim.awaitReady();
         List<CompletableFuture<ProposalResult>> all = new ArrayList<>();
         for (long group = 1; group <= 20; group++) {
-            all.add(sim.host(1).propose(group, new byte[1_000_000], Fleet.MEDIUM));
+            all.add(sim.host(1).propose(group, new byte[1_000_000], Fleet.MEDIUM, Routing.FORWARD));
         }
         CompletableFuture<ProposalResult> refused = all.get(19);
         assertThat(sim.failure(refused))
@@ -158,7 +161,7 @@ class RequestTest {
         assertThat(all.stream().filter(future -> !future.isCompletedExceptionally()))
                 .hasSize(8);
         for (int i = 0; i < 20; i++) {
-            assertThat(sim.await(sim.host(1).propose(i + 1, new byte[1_000_000], Fleet.MEDIUM))
+            assertThat(sim.await(sim.host(1).propose(i + 1, new byte[1_000_000], Fleet.MEDIUM, Routing.FORWARD))
                             .index())
                     .isPositive();
         }
@@ -203,7 +206,8 @@ class RequestTest {
         CompletableFuture<ProposalResult> pending = sim.propose(1, 1, "pending");
         sim.host(1).close();
         assertThat(pending).isDone();
-        assertThat(sim.host(1).propose(1, new byte[1], Fleet.MEDIUM)).isCompletedExceptionally();
+        assertThat(sim.host(1).propose(1, new byte[1], Fleet.MEDIUM, Routing.FORWARD))
+                .isCompletedExceptionally();
         assertThat(sim.host(1).status()).contains("closed");
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
@@ -24,7 +25,7 @@ class ResultTest {
         long term = sim.host(1).leader(1).term();
         List<CompletableFuture<ProposalResult>> all = new ArrayList<>();
         for (int i = 0; i < 500; i++) {
-            all.add(sim.host(leader).propose(1, new byte[] {(byte) i}, Fleet.MEDIUM));
+            all.add(sim.host(leader).propose(1, new byte[] {(byte) i}, Fleet.MEDIUM, Routing.FORWARD));
         }
         long previous = 0;
         for (int i = 0; i < all.size(); i++) {
@@ -79,7 +80,7 @@ class ResultTest {
         for (int round = 0; round < 4; round++) {
             List<CompletableFuture<ProposalResult>> all = new ArrayList<>();
             for (int i = 0; i < 100; i++) {
-                all.add(sim.host(leader).propose(1, new byte[1_000_000], Fleet.MEDIUM));
+                all.add(sim.host(leader).propose(1, new byte[1_000_000], Fleet.MEDIUM, Routing.FORWARD));
             }
             sim.stage.runFor(4_000);
             assertThat(all).allMatch(CompletableFuture::isDone);

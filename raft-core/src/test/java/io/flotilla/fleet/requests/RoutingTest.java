@@ -8,6 +8,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.ReplicaRole;
+import io.flotilla.Routing;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.model.MemberSpec;
 import java.nio.ByteBuffer;
@@ -64,11 +65,12 @@ class RoutingTest {
         fleet.start(5);
         fleet.stage.runFor(2_000);
         fleet.mute(4, 5);
-        var unused = outsider.propose(3, Fleet.COMMAND, TIMEOUT);
+        var unused = outsider.propose(3, Fleet.COMMAND, TIMEOUT, Routing.FORWARD);
         fleet.stage.runFor(50);
         fleet.create(3, 3);
 
-        assertThat(fleet.await(outsider.propose(3, Fleet.COMMAND, TIMEOUT)).value())
+        assertThat(fleet.await(outsider.propose(3, Fleet.COMMAND, TIMEOUT, Routing.FORWARD))
+                        .value())
                 .isPositive();
     }
 
@@ -111,12 +113,13 @@ class RoutingTest {
         fleet.stage.runFor(2_000);
         fleet.mute(4, 5);
         long startMs = fleet.stage.nowMs();
-        var unused = outsider.propose(3, Fleet.COMMAND, TIMEOUT);
+        var unused = outsider.propose(3, Fleet.COMMAND, TIMEOUT, Routing.FORWARD);
         fleet.stage.runFor(50);
         fleet.create(3, 1);
         fleet.stage.runFor(startMs + 995 - fleet.stage.nowMs());
 
-        assertThat(fleet.await(outsider.propose(3, Fleet.COMMAND, TIMEOUT)).value())
+        assertThat(fleet.await(outsider.propose(3, Fleet.COMMAND, TIMEOUT, Routing.FORWARD))
+                        .value())
                 .isPositive();
     }
 }

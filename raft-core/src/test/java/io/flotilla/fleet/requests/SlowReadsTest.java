@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.ClientAccess;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.Routing;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.sim.ClientProcess;
 import io.flotilla.sim.Stage;
@@ -312,7 +313,7 @@ class SlowReadsTest {
         CompletableFuture<?> reads = burst(3_000);
 
         while (!reads.isDone()) {
-            fleet.await(fleet.host(1).propose(1, COMMAND, Duration.ofMillis(100)));
+            fleet.await(fleet.host(1).propose(1, COMMAND, Duration.ofMillis(100), Routing.FORWARD));
             assertThat(fleet.host(1).status()).doesNotContain("STUCK");
             fleet.stage.runFor(200);
         }
@@ -357,7 +358,7 @@ class SlowReadsTest {
         fleet.disk("h1", 1).duringNextUpdate(slow[0]);
 
         var writes = CompletableFuture.allOf(IntStream.range(0, 8)
-                .mapToObj(i -> fleet.host(1).propose(1, COMMAND, LONG))
+                .mapToObj(i -> fleet.host(1).propose(1, COMMAND, LONG, Routing.FORWARD))
                 .toArray(CompletableFuture<?>[]::new));
 
         while (!writes.isDone()) {

@@ -16,6 +16,7 @@ import io.flotilla.GroupInfo;
 import io.flotilla.LogEntry;
 import io.flotilla.LogPosition;
 import io.flotilla.Outcome;
+import io.flotilla.Routing;
 import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
 import io.flotilla.config.GroupConfig;
@@ -67,7 +68,7 @@ class SubscriptionTest {
 
     private void write(int host, int count, int bytes) {
         for (int i = 0; i < count; i++) {
-            executed.add(fleet.await(fleet.host(host).propose(1, new byte[bytes], TIMEOUT))
+            executed.add(fleet.await(fleet.host(host).propose(1, new byte[bytes], TIMEOUT, Routing.FORWARD))
                     .index());
         }
     }

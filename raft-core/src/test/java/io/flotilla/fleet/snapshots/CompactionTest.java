@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
@@ -274,7 +275,7 @@ class CompactionTest {
         byte[] payload = new byte[1_000_000];
         // Two checks are needed: the first syncs the state machine, and the second compacts the log.
         for (int i = 0; i < 150; i++) {
-            CompletableFuture<ProposalResult> one = host.propose(1, payload, Fleet.MEDIUM);
+            CompletableFuture<ProposalResult> one = host.propose(1, payload, Fleet.MEDIUM, Routing.FORWARD);
             assertThat(cluster.runUntil(one::isDone, 1_000)).isTrue();
             cluster.runFor(1);
         }

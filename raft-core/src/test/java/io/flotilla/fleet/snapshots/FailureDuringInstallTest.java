@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.fleet.Fleet;
@@ -27,7 +28,7 @@ class FailureDuringInstallTest {
     private static void compactPastThirdHost(Fleet fleet) {
         long index = fleet.write(1).index();
         for (int i = 0; i < 20; i++) {
-            fleet.await(fleet.host(1).propose(1, new byte[1_000], Fleet.TIMEOUT));
+            fleet.await(fleet.host(1).propose(1, new byte[1_000], Fleet.TIMEOUT, Routing.FORWARD));
         }
         fleet.stage.runFor(15_000);
         fleet.compact(1, 2);
@@ -74,7 +75,7 @@ class FailureDuringInstallTest {
         fleet.crash(2);
         fleet.stage.runFor(5_000);
 
-        assertThat(fleet.failure(fleet.host(1).propose(1, Fleet.COMMAND, Fleet.TIMEOUT)))
+        assertThat(fleet.failure(fleet.host(1).propose(1, Fleet.COMMAND, Fleet.TIMEOUT, Routing.FORWARD)))
                 .isInstanceOf(FlotillaException.NoLeader.class);
     }
 

@@ -3,6 +3,7 @@ package io.flotilla.fleet.snapshots;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.fleet.FaultyLogDb;
 import io.flotilla.fleet.SoloHost;
@@ -54,7 +55,7 @@ class ReplayPartsTest {
             for (int i = 0; i < COMMANDS; i += AT_ONCE) {
                 List<CompletableFuture<?>> wave = new ArrayList<>();
                 for (int j = 0; j < AT_ONCE; j++) {
-                    wave.add(first.host.propose(1, new byte[] {1}, SoloHost.TIMEOUT));
+                    wave.add(first.host.propose(1, new byte[] {1}, SoloHost.TIMEOUT, Routing.FORWARD));
                 }
                 wave.forEach(CompletableFuture::join);
             }

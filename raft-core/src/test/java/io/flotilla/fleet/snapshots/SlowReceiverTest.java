@@ -4,6 +4,7 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static io.flotilla.statemachine.StateMachineKind.ON_DISK;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.HostCounter;
@@ -114,7 +115,7 @@ class SlowReceiverTest {
         var unused = fleet.host(1).addMember(1, "h2", "", HOUR);
         fleet.stage.runFor(5_000);
         for (int i = 0; i < 150; i++) {
-            fleet.await(fleet.host(1).propose(1, new byte[100_000], TIMEOUT));
+            fleet.await(fleet.host(1).propose(1, new byte[100_000], TIMEOUT, Routing.FORWARD));
             fleet.stage.runFor(250);
         }
 

@@ -4,6 +4,7 @@ import static io.flotilla.fleet.SoloHost.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.HostCounter;
@@ -39,7 +40,7 @@ class SlowStartTest {
             HostCounter counter = new HostCounter(StateMachineKind.IN_MEMORY, 0);
             counters.put(group, counter);
             solo.start(group, counter.factory());
-            solo.host.propose(group, Fleet.COMMAND, TIMEOUT).join();
+            solo.host.propose(group, Fleet.COMMAND, TIMEOUT, Routing.FORWARD).join();
             solo.host.snapshot(group, TIMEOUT).join();
         }
         solo.close();
@@ -68,7 +69,10 @@ class SlowStartTest {
         try {
             await().atMost(TIMEOUT)
                     .until(() -> solo.host.info().groups().stream().anyMatch(info -> info.groupId() == GROUPS));
-            assertThat(solo.host.propose(GROUPS, Fleet.COMMAND, TIMEOUT).join().value())
+            assertThat(solo.host
+                            .propose(GROUPS, Fleet.COMMAND, TIMEOUT, Routing.FORWARD)
+                            .join()
+                            .value())
                     .isEqualTo(2);
             solo.awaitStatus("group 1 has made no progress in restoring a snapshot");
             solo.awaitStatus("group 2 has made no progress in restoring a snapshot");

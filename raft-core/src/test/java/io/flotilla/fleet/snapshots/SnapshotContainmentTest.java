@@ -7,6 +7,7 @@ import static io.flotilla.statemachine.StateMachineKind.IN_MEMORY;
 import static io.flotilla.statemachine.StateMachineKind.ON_DISK;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.config.SnapshotLimits;
@@ -39,7 +40,7 @@ class SnapshotContainmentTest {
                 fleet.disks.put("h" + host + "/" + group, new HostCounter(ON_DISK, stateBytes));
             }
             fleet.create(group, voters);
-            fleet.await(fleet.host(1).propose(group, COMMAND, TIMEOUT));
+            fleet.await(fleet.host(1).propose(group, COMMAND, TIMEOUT, Routing.FORWARD));
         }
         fleet.until(() -> LongStream.rangeClosed(1, groups)
                 .allMatch(group -> fleet.host(1).info(group).firstIndex() > 2));
@@ -48,7 +49,7 @@ class SnapshotContainmentTest {
     private static void compactPastAbsentMember(Fleet fleet) {
         long missed = fleet.host(1).info(1).lastIndex() + 1;
         while (fleet.host(1).info(1).firstIndex() <= missed) {
-            fleet.await(fleet.host(1).propose(1, LARGE, TIMEOUT));
+            fleet.await(fleet.host(1).propose(1, LARGE, TIMEOUT, Routing.FORWARD));
             fleet.stage.runFor(1_000);
         }
     }
@@ -158,7 +159,7 @@ class SnapshotContainmentTest {
                 fleet.disks.put("h" + host + "/" + group, new HostCounter(ON_DISK, group == 3 ? 15 << 20 : 1 << 20));
             }
             fleet.create(group, group == 2 ? 1 : 2);
-            fleet.await(fleet.host(1).propose(group, COMMAND, TIMEOUT));
+            fleet.await(fleet.host(1).propose(group, COMMAND, TIMEOUT, Routing.FORWARD));
         }
         fleet.await(fleet.host(1).transferLeadership(3, "h2", TIMEOUT));
         fleet.stage.runFor(60_000);
@@ -183,7 +184,7 @@ class SnapshotContainmentTest {
         fleet.start(3);
 
         for (int second = 0; second < 60; second++) {
-            fleet.await(fleet.host(1).propose(1, LARGE, TIMEOUT));
+            fleet.await(fleet.host(1).propose(1, LARGE, TIMEOUT, Routing.FORWARD));
             fleet.stage.runFor(1_000);
         }
 

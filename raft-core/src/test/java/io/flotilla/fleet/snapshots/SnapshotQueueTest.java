@@ -5,6 +5,7 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.HostCounter;
@@ -34,7 +35,7 @@ class SnapshotQueueTest {
         stage.hang("h1", "step-1");
         Map<Long, CompletableFuture<?>> writes = new TreeMap<>();
         for (long group = 1; group <= 8; group++) {
-            writes.put(group, host.propose(group, COMMAND, TIMEOUT));
+            writes.put(group, host.propose(group, COMMAND, TIMEOUT, Routing.FORWARD));
         }
         stage.runFor(50);
         writes.forEach((group, write) -> (write.isDone() ? ofFirstWorker : ofSecondWorker).add(group));
@@ -60,7 +61,7 @@ class SnapshotQueueTest {
         assertThat(running).isCompleted();
         assertThat(first).isNotDone();
 
-        var unused = host.propose(ofFirstWorker.get(0), COMMAND, TIMEOUT);
+        var unused = host.propose(ofFirstWorker.get(0), COMMAND, TIMEOUT, Routing.FORWARD);
         stage.runFor(20);
 
         assertThat(first).isCompleted();

@@ -6,6 +6,7 @@ import static io.flotilla.statemachine.StateMachineKind.IN_MEMORY;
 import static io.flotilla.statemachine.StateMachineKind.ON_DISK;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.SnapshotLimits;
 import io.flotilla.fleet.CatchUpScenario;
@@ -37,7 +38,7 @@ class SnapshotSupplyTest {
             fleet.disks.put("h" + host + "/" + group, new HostCounter(ON_DISK, stateBytes));
         }
         fleet.create(group, voters);
-        fleet.await(fleet.host(1).propose(group, COMMAND, TIMEOUT));
+        fleet.await(fleet.host(1).propose(group, COMMAND, TIMEOUT, Routing.FORWARD));
         fleet.until(() -> fleet.host(1).info(group).firstIndex() > 2);
     }
 
@@ -85,7 +86,7 @@ class SnapshotSupplyTest {
         fleet.crash(3);
         long missed = fleet.host(1).info(1).lastIndex() + 1;
         while (fleet.host(1).info(1).firstIndex() <= missed) {
-            fleet.await(fleet.host(1).propose(1, LARGE, TIMEOUT));
+            fleet.await(fleet.host(1).propose(1, LARGE, TIMEOUT, Routing.FORWARD));
             fleet.stage.runFor(1_000);
         }
         fleet.stage.start("h3");

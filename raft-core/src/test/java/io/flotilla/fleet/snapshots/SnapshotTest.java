@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.SnapshotInfo;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
@@ -87,7 +88,7 @@ class SnapshotTest {
     private void propose(long group, int count) {
         CompletableFuture<?>[] all = new CompletableFuture<?>[count];
         for (int i = 0; i < count; i++) {
-            all[i] = host.propose(group, new byte[10], TIMEOUT);
+            all[i] = host.propose(group, new byte[10], TIMEOUT, Routing.FORWARD);
         }
         CompletableFuture.allOf(all).join();
     }
@@ -178,7 +179,7 @@ class SnapshotTest {
             propose(1, 1);
         }
         assertThat(snapshots.commits()).isEqualTo(1);
-        host.propose(1, new byte[60_000], TIMEOUT).join();
+        host.propose(1, new byte[60_000], TIMEOUT, Routing.FORWARD).join();
         await().atMost(TIMEOUT).until(() -> snapshots.commits() == 2);
     }
 
@@ -225,7 +226,7 @@ class SnapshotTest {
         CompletableFuture<SnapshotInfo> second = host.snapshot(2, TIMEOUT);
         begun.await();
         assertThat(ask(1, "count")).isEqualTo("1");
-        CompletableFuture<?> waits = host.propose(1, new byte[1], TIMEOUT);
+        CompletableFuture<?> waits = host.propose(1, new byte[1], TIMEOUT, Routing.FORWARD);
         propose(2, 1);
         propose(3, 1);
         assertThat(ask(2, "count")).isEqualTo("2");

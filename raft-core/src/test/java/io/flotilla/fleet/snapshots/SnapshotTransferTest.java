@@ -3,6 +3,7 @@ package io.flotilla.fleet.snapshots;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.SnapshotLimits;
 import io.flotilla.fleet.CatchUpScenario;
@@ -60,7 +61,7 @@ class SnapshotTransferTest {
         disks.stage.hang(leader, "snapshot-0", "snapshot-1");
         disks.fourthJoins();
         disks.stage.runFor(5_000);
-        var written = disks.host(1).propose(1, new byte[10], Fleet.LONG);
+        var written = disks.host(1).propose(1, new byte[10], Fleet.LONG, Routing.FORWARD);
         disks.proposed++;
         disks.stage.runFor(5_000);
         disks.stage.hang(leader);
@@ -214,7 +215,7 @@ class SnapshotTransferTest {
         for (long group = 2; group < 2 + groups; group++) {
             first.startReplica(GroupConfig.founding(group, 1, java.util.Map.of(1L, "h1")), machines.factory());
             late.sim.await(first.ready(group, Fleet.LONG));
-            late.sim.await(first.propose(group, new byte[10], Fleet.LONG));
+            late.sim.await(first.propose(group, new byte[10], Fleet.LONG, Routing.FORWARD));
             late.sim.await(first.snapshot(group, Fleet.LONG));
         }
         late.stage.runFor(1_000);

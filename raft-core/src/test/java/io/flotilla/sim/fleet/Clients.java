@@ -2,6 +2,7 @@ package io.flotilla.sim.fleet;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
 import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
 import io.flotilla.config.Limits;
@@ -116,7 +117,7 @@ final class Clients {
                 host,
                 "propose",
                 timeoutMs,
-                (node, timeout) -> node.propose(group.id, command, timeout),
+                (node, timeout) -> node.propose(group.id, command, timeout, Routing.FORWARD),
                 result -> {
                     group.history.onAcknowledged(commandId, result);
                     then.accept(null);

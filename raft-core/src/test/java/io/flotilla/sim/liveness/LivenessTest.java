@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.sim.Quiet;
 import io.flotilla.sim.RunReport;
 import io.flotilla.sim.Scenario;
@@ -319,7 +320,7 @@ class LivenessTest {
                     .filter(each -> each.info(1).role().equals("leader"))
                     .findFirst()
                     .orElseThrow();
-            var unused = leader.propose(1, new byte[] {1}, Duration.ofSeconds(60));
+            var unused = leader.propose(1, new byte[] {1}, Duration.ofSeconds(60), Routing.FORWARD);
             assertThatThrownBy(() -> new IdleCheck(world, world.hosts()).await())
                     .isInstanceOf(Violation.class)
                     .hasMessageStartingWith(Invariant.BOUNDED + ": ")

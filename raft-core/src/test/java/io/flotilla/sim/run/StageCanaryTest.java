@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
@@ -128,7 +129,7 @@ class StageCanaryTest {
                         GROUP, message.groupUid(), message.from(), message.to(), message.term(), index)
                 : message;
         assertViolates(Invariant.COMMIT_RULE, () -> {
-            var unused = stage.host("h1").propose(GROUP, new byte[1], TIMEOUT);
+            var unused = stage.host("h1").propose(GROUP, new byte[1], TIMEOUT, Routing.FORWARD);
             stage.runFor(10);
             readWithLease(); // without a lease, this causes heartbeats
             stage.runFor(1_000);
@@ -180,7 +181,7 @@ class StageCanaryTest {
         NodeHost first = stage.host("h1");
         Path file = directory.resolve("exported");
         first.startReplica(GroupConfig.founding(1, 1, Map.of(1L, "h1")), machines("h1"));
-        await(first.propose(1, new byte[1], TIMEOUT));
+        await(first.propose(1, new byte[1], TIMEOUT, Routing.FORWARD));
         first.groups().exportSnapshot(1, file);
         for (long id = 1; id <= MEMBERS.size(); id++) {
             stage.host("h" + id)
@@ -229,7 +230,7 @@ class StageCanaryTest {
     }
 
     private void write() {
-        await(stage.host("h1").propose(GROUP, new byte[1], TIMEOUT));
+        await(stage.host("h1").propose(GROUP, new byte[1], TIMEOUT, Routing.FORWARD));
         stage.runFor(500);
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.sim.Quiet;
 import io.flotilla.sim.Shape;
 import io.flotilla.sim.SimHost;
@@ -32,7 +33,7 @@ class BoundsTest {
                     .orElseThrow();
             NodeHost node = Objects.requireNonNull(host.node());
             world.hosts().forEach(each -> each.disk().hang(world.nowNs() + 60_000 * MS));
-            var unused = node.propose(1, new byte[BYTES], Duration.ofSeconds(60));
+            var unused = node.propose(1, new byte[BYTES], Duration.ofSeconds(60), Routing.FORWARD);
             world.runFor(2_000 * MS);
             assertThatCode(() -> Bounds.check(world, host, node)).doesNotThrowAnyException();
             assertThatThrownBy(() -> Bounds.check(world, host, node, BYTES - 1, MANY))

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.sim.Quiet;
 import io.flotilla.sim.Setting;
 import io.flotilla.sim.Shape;
@@ -75,7 +76,7 @@ class OperatorTest {
         Operation operation = Operation.propose(GROUP, noCommand, "nonsense");
         operation.ask(host);
         world.checkers().onCall(world.facts().group(GROUP), operation);
-        var unused = node().propose(GROUP, noCommand, Duration.ofSeconds(5));
+        var unused = node().propose(GROUP, noCommand, Duration.ofSeconds(5), Routing.FORWARD);
         assertNoticed(Invariant.STAYS_UP, "a replica is quarantined for no reason");
     }
 

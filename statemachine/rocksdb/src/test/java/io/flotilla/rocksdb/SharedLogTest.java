@@ -4,6 +4,7 @@ import static io.flotilla.rocksdb.SharedStage.PLACED;
 import static io.flotilla.rocksdb.SharedStage.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -113,7 +114,7 @@ class SharedLogTest {
 
     private static void writeAll(SharedStage hosts, String id, int groups, String command) {
         hosts.await(CompletableFuture.allOf(LongStream.rangeClosed(1, groups)
-                .mapToObj(group -> hosts.host(id).propose(group, Notes.bytes(command), TIMEOUT))
+                .mapToObj(group -> hosts.host(id).propose(group, Notes.bytes(command), TIMEOUT, Routing.FORWARD))
                 .toArray(CompletableFuture[]::new)));
     }
 

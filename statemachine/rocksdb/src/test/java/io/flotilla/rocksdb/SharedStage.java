@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.placement.PlacementConfig;
@@ -119,8 +120,8 @@ final class SharedStage implements AutoCloseable {
 
     /** Waits until the log of that replica has none of the commands so far. */
     void awaitCompaction(String id, long group) {
-        long index =
-                await(host(id).propose(group, Notes.bytes("absent"), TIMEOUT)).index();
+        long index = await(host(id).propose(group, Notes.bytes("absent"), TIMEOUT, Routing.FORWARD))
+                .index();
         until(() -> host(id).info(group).firstIndex() > index);
     }
 

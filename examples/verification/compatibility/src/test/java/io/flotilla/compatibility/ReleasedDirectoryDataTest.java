@@ -16,6 +16,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.LogEntry;
 import io.flotilla.NodeHost;
 import io.flotilla.ReplicaRole;
+import io.flotilla.Routing;
 import io.flotilla.StoppedHost;
 import io.flotilla.client.SessionCommand;
 import io.flotilla.config.EngineConfig;
@@ -151,7 +152,7 @@ class ReleasedDirectoryDataTest {
     }
 
     private void assertFailedUpdatesAreRemembered() throws IOException {
-        var unused = host("a").propose(READER, SMALL, TIMEOUT);
+        var unused = host("a").propose(READER, SMALL, TIMEOUT, Routing.FORWARD);
         await(() -> host("a").info(READER).replicaRole() == ReplicaRole.QUARANTINED);
         host("b").groups().resume(FAILED).join();
         close("b");
@@ -240,7 +241,7 @@ class ReleasedDirectoryDataTest {
                             file(group, "snapshot"),
                             factory("d", group));
             host("d").ready(copy, TIMEOUT).join();
-            host("d").propose(copy, SMALL, TIMEOUT).join();
+            host("d").propose(copy, SMALL, TIMEOUT, Routing.FORWARD).join();
         }
         assertHistory("d", COPY_OFFSET + VERSIONED, SMALL, 2, SMALL, SMALL);
         assertHistory("d", COPY_OFFSET + ROCKS, SMALL, ALARM, SMALL);

@@ -3,6 +3,7 @@ package io.flotilla.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
@@ -53,7 +54,7 @@ class ReleasedLibraryDataTest {
 
                 assertThat(a.read(1, "", TIMEOUT).get()).isEqualTo(sum);
                 assertThat(b.read(1, "", TIMEOUT).get()).isEqualTo(sum);
-                b.propose(1, new byte[1], TIMEOUT).get();
+                b.propose(1, new byte[1], TIMEOUT, Routing.FORWARD).get();
             }
         }
     }

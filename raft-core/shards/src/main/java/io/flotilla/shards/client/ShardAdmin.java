@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupCaller;
 import io.flotilla.Outcome;
+import io.flotilla.Routing;
 import io.flotilla.shards.ShardScheduler;
 import io.flotilla.shards.ShardStatus;
 import io.flotilla.shards.format.Failures;
@@ -96,7 +97,7 @@ public record ShardAdmin(@Nullable GroupCaller cluster, ShardScheduler scheduler
                                         .writer()
                                         .number(map.number)
                                         .toBytes();
-                                return caller().propose(ShardIds.MAP_GROUP, command, attempt)
+                                return caller().propose(ShardIds.MAP_GROUP, command, attempt, Routing.FORWARD)
                                         .thenCompose(any -> CompletableFuture.failedFuture(
                                                 Failures.retryLater("the ranges are not in service yet")));
                             }))
@@ -126,7 +127,9 @@ public record ShardAdmin(@Nullable GroupCaller cluster, ShardScheduler scheduler
     }
 
     private CompletableFuture<ShardMap> proposeToMap(Poll poll, byte[] command) {
-        return poll.until(Outcome.UNKNOWN, attempt -> caller().propose(ShardIds.MAP_GROUP, command, attempt))
+        return poll.until(
+                        Outcome.UNKNOWN,
+                        attempt -> caller().propose(ShardIds.MAP_GROUP, command, attempt, Routing.FORWARD))
                 .thenApply(ShardCalls::mapOf);
     }
 

@@ -3,6 +3,7 @@ package io.flotilla.shards.client;
 import io.flotilla.GroupCaller;
 import io.flotilla.NodeHost;
 import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
 import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.Failures;
 import io.flotilla.shards.format.Opcode;
@@ -39,14 +40,15 @@ public record ShardCalls(GroupCaller caller, Duration timeout) {
 
     /** Returns the state after the step, which may have done nothing. */
     public CompletableFuture<ShardState> step(long group, byte[] step) {
-        return caller.propose(group, step, timeout).thenApply(result -> ShardState.decode(open(group, result.data())));
+        return caller.propose(group, step, timeout, Routing.FORWARD)
+                .thenApply(result -> ShardState.decode(open(group, result.data())));
     }
 
     /** Changes a map that was read, and stores it unless another change was first. */
     public CompletableFuture<ShardMap> change(ShardMap map, Consumer<ShardMap> change) {
         Wire.Writer command = Opcode.REPLACE.writer().number(map.version).number(map.repairs);
         change.accept(map);
-        return caller.propose(ShardIds.MAP_GROUP, command.bytes(map.encode()).toBytes(), timeout)
+        return caller.propose(ShardIds.MAP_GROUP, command.bytes(map.encode()).toBytes(), timeout, Routing.FORWARD)
                 .thenApply(ShardCalls::mapOf);
     }
 

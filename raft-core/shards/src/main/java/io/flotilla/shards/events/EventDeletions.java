@@ -1,5 +1,6 @@
 package io.flotilla.shards.events;
 
+import io.flotilla.Routing;
 import io.flotilla.shards.client.ShardCalls;
 import io.flotilla.shards.machine.LeaderTask;
 import io.flotilla.shards.partition.HandledEvent;
@@ -68,7 +69,7 @@ final class EventDeletions {
         long bytes = batch.stream().mapToLong(each -> each.reply().length).sum();
         return context.host()
                 .get()
-                .propose(group, HandledEvent.encode(batch), context.timeout())
+                .propose(group, HandledEvent.encode(batch), context.timeout(), Routing.FORWARD)
                 .thenApply(result -> {
                     ShardCalls.open(group, result.data());
                     int left;

@@ -1,6 +1,7 @@
 package io.flotilla.shards.machine;
 
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.shards.ShardScheduler;
 import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.Opcode;
@@ -109,7 +110,7 @@ public final class RefusedIds {
             parts.add(new Renewal(ids.subList(from, Math.min(ids.size(), from + IDS_PER_ENTRY)), 0));
         }
         return CompletableFuture.allOf(parts.stream()
-                .map(part -> host.get().propose(group, part.encode(), timeout))
+                .map(part -> host.get().propose(group, part.encode(), timeout, Routing.FORWARD))
                 .toArray(CompletableFuture<?>[]::new));
     }
 }

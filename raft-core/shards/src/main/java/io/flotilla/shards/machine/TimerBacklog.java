@@ -1,6 +1,7 @@
 package io.flotilla.shards.machine;
 
 import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
 import io.flotilla.shards.ShardScheduler;
 import io.flotilla.shards.client.ShardCalls;
 import io.flotilla.shards.format.Opcode;
@@ -40,7 +41,7 @@ public final class TimerBacklog {
 
     private static CompletableFuture<Long> fire(ShardCalls calls, long group, int limit) {
         return calls.caller()
-                .propose(group, Opcode.FIRE.writer().number(limit).toBytes(), calls.timeout())
+                .propose(group, Opcode.FIRE.writer().number(limit).toBytes(), calls.timeout(), Routing.FORWARD)
                 .thenApply(ProposalResult::value);
     }
 

@@ -2,6 +2,7 @@ package io.flotilla.shards.messages;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.flotilla.Routing;
 import io.flotilla.shards.client.ShardCalls;
 import io.flotilla.shards.format.Failures;
 import io.flotilla.shards.format.Settlement;
@@ -61,7 +62,7 @@ public final class KeptReturns {
                             ? completedFuture(advance(page))
                             : receivers
                                     .host()
-                                    .propose(group, Settlement.encode(page.due()), receivers.timeout())
+                                    .propose(group, Settlement.encode(page.due()), receivers.timeout(), Routing.FORWARD)
                                     .thenApply(result -> ShardCalls.open(group, result.data()))
                                     .thenApply(any -> advance(page));
                 });

@@ -2,6 +2,7 @@ package io.flotilla.shards.messages;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.flotilla.Routing;
 import io.flotilla.shards.PartitionMachine;
 import io.flotilla.shards.ShardScheduler;
 import io.flotilla.shards.format.Delivery;
@@ -124,7 +125,7 @@ public final class MessageRelay {
         this.task = new LeaderTask(context.scheduler, this::round);
         this.settlements = new SettlementQueue(context.scheduler, command -> {
             Receivers receivers = context.receivers.get();
-            return receivers.host().propose(group, command, receivers.timeout());
+            return receivers.host().propose(group, command, receivers.timeout(), Routing.FORWARD);
         });
         this.expiry = new ReleaseExpiry(group, context);
         this.parked = new ParkedMessages(context.scheduler::nowMs);

@@ -3,6 +3,7 @@ package io.flotilla.shards.messages;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.shards.ShardScheduler;
 import io.flotilla.shards.client.Routes;
@@ -139,7 +140,7 @@ public final class Receivers {
     private CompletableFuture<Delivery.Answer> propose(Delivery attempt) {
         long group = attempt.group();
         return completedFuture(attempt.encode())
-                .thenCompose(command -> host.propose(group, command, timeout()))
+                .thenCompose(command -> host.propose(group, command, timeout(), Routing.FORWARD))
                 .thenApply(result -> Delivery.Answer.decode(ShardCalls.open(group, result.data())))
                 .whenComplete((answer, failure) -> {
                     if (failure == null) {

@@ -2,6 +2,7 @@ package io.flotilla.shards.messages;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.flotilla.Routing;
 import io.flotilla.shards.machine.LeaderTask;
 import io.flotilla.shards.machine.Step;
 import java.util.concurrent.CompletableFuture;
@@ -54,7 +55,7 @@ final class ReleaseExpiry {
         }
         return receivers
                 .host()
-                .propose(group, new Step.ForgetReleases(expired).encode(), receivers.timeout())
+                .propose(group, new Step.ForgetReleases(expired).encode(), receivers.timeout(), Routing.FORWARD)
                 .thenApply(any -> {
                     forgotten = expired;
                     return 0L;

@@ -1,6 +1,7 @@
 package io.flotilla.sim.fleet.episode;
 
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.sim.check.Invariant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -33,7 +34,7 @@ final class AbsentHost {
             episode.stage.runFor(10_000); // for the elections
             for (int round = 0; round < ROUNDS; round++) {
                 List<? extends CompletableFuture<?>> writes = LongStream.rangeClosed(1, groups)
-                        .mapToObj(group -> running.get(0).propose(group, command, Episode.TIMEOUT))
+                        .mapToObj(group -> running.get(0).propose(group, command, Episode.TIMEOUT, Routing.FORWARD))
                         .toList();
                 writes.forEach(episode::await);
                 episode.stage.runFor(100);

@@ -1,6 +1,7 @@
 package io.flotilla.sim.fleet.episode;
 
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.sim.Stage;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.testkit.InMemoryDisk;
@@ -97,7 +98,7 @@ final class ForgottenPeers {
 
     private void useClient() {
         NodeHost client = episode.open(CLIENT);
-        retry(() -> client.propose(1, new byte[1], Episode.TIMEOUT));
+        retry(() -> client.propose(1, new byte[1], Episode.TIMEOUT, Routing.FORWARD));
     }
 
     private void injectFaults() {

@@ -4,6 +4,7 @@ import static io.flotilla.sim.fleet.episode.Episode.TIMEOUT;
 
 import io.flotilla.NodeHost;
 import io.flotilla.RecordedReplica;
+import io.flotilla.Routing;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.sim.check.Invariant;
 import java.util.List;
@@ -42,7 +43,7 @@ final class Growth {
         episode.await(first.placement().update(PlacementConfig.ofRegistry(1, Map.of("h1", HOST)), TIMEOUT));
         for (long group : groups) {
             episode.await(first.groups().create(group, TIMEOUT));
-            episode.await(first.propose(group, new byte[1], TIMEOUT));
+            episode.await(first.propose(group, new byte[1], TIMEOUT, Routing.FORWARD));
         }
         for (int size = 2; size <= 3; size++) {
             List<String> before = Episode.HOSTS.subList(0, size - 1);

@@ -6,6 +6,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.LogEntry;
 import io.flotilla.LogPosition;
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.placement.PlacementConfig;
@@ -80,7 +81,7 @@ final class Histories {
     private void rejoinAfterRestore() {
         FIRST_HOSTS.forEach(episode::open);
         episode.create(1, 2, "h1", "h2", "h3");
-        episode.await(stage.host("h1").propose(1, COMMAND, TIMEOUT));
+        episode.await(stage.host("h1").propose(1, COMMAND, TIMEOUT, Routing.FORWARD));
         stage.host("h1").exportSnapshot(1, backup);
         FIRST_HOSTS.forEach(stage::crash);
         String former = "h" + episode.numbers.pick(2, 3);
@@ -105,7 +106,7 @@ final class Histories {
     private void destroyAfterLoss(boolean restores) {
         NodeHost host = openWithRegistry(List.of("h1", "h2", "h3", "h4"), Map.of(1L, List.of("h4")));
         episode.await(host.groups().create(1, TIMEOUT));
-        episode.await(host.propose(1, COMMAND, TIMEOUT));
+        episode.await(host.propose(1, COMMAND, TIMEOUT, Routing.FORWARD));
         CompletableFuture<Throwable> ended = new CompletableFuture<>();
         if (restores) {
             stage.host("h4").exportSnapshot(1, backup);

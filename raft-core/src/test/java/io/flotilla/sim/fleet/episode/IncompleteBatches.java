@@ -3,6 +3,7 @@ package io.flotilla.sim.fleet.episode;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.ReplicaRole;
+import io.flotilla.Routing;
 import io.flotilla.StoppedHost;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.statemachine.CommandBatch;
@@ -95,11 +96,11 @@ final class IncompleteBatches {
     private void keepWriting() {
         if (kind == Kind.BATCH_LEFT_EARLY && !faulty.isEmpty()) {
             // The writers may be spread so evenly that each batch has one command, which leaves none unread.
-            var unused = host("h5").propose(GROUP, new byte[1], Duration.ofSeconds(3));
+            var unused = host("h5").propose(GROUP, new byte[1], Duration.ofSeconds(3), Routing.FORWARD);
         }
 
         var unused = host("h5")
-                .propose(GROUP, new byte[1], Duration.ofSeconds(3))
+                .propose(GROUP, new byte[1], Duration.ofSeconds(3), Routing.FORWARD)
                 .whenComplete((result, failure) -> {
                     if (failure == null) {
                         acknowledgedIndex = Math.max(acknowledgedIndex, result.index());

@@ -4,6 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
 import io.flotilla.sim.Stage;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.statemachine.Command;
@@ -106,7 +107,8 @@ final class LargeMessages {
         int id = ++lastId;
         NodeHost host = stage.host(hostId);
         CompletableFuture<byte @Nullable []> reply = switch (kind) {
-            case PROPOSAL -> host.propose(GROUP, message(id), CALL_TIMEOUT).thenApply(ProposalResult::data);
+            case PROPOSAL ->
+                host.propose(GROUP, message(id), CALL_TIMEOUT, Routing.FORWARD).thenApply(ProposalResult::data);
             case SESSION_PROPOSAL ->
                 host.sessions().propose(GROUP, message(id), CALL_TIMEOUT).thenApply(ProposalResult::data);
             case QUERY ->

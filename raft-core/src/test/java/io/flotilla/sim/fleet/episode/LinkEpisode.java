@@ -1,6 +1,7 @@
 package io.flotilla.sim.fleet.episode;
 
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.config.LeaderBalancing;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.sim.SeededNumbers;
@@ -186,7 +187,8 @@ final class LinkEpisode {
             long group = episode.numbers.below(groups);
             long startMs = stage.nowMs();
             boolean counts = serving.contains(host);
-            CompletableFuture<?> result = stage.host(host).propose(group, new byte[bytes], WRITE_TIMEOUT);
+            CompletableFuture<?> result =
+                    stage.host(host).propose(group, new byte[bytes], WRITE_TIMEOUT, Routing.FORWARD);
             if (counts) {
                 episode.after(LATE_MS, () -> {
                     if (!result.isDone() || result.isCompletedExceptionally()) {

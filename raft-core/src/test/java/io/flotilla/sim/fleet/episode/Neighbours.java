@@ -2,6 +2,7 @@ package io.flotilla.sim.fleet.episode;
 
 import java.util.stream.LongStream;
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.config.Limits;
 import io.flotilla.sim.check.Invariant;
 import java.time.Duration;
@@ -81,7 +82,7 @@ final class Neighbours {
             long group = episode.numbers.below(groups);
             load(timeout -> sessions
                     ? gateway.sessions().propose(group, LARGE, timeout)
-                    : gateway.propose(group, LARGE, timeout));
+                    : gateway.propose(group, LARGE, timeout, Routing.FORWARD));
         };
         episode.stage.runFor(episode.numbers.pick(0, 3000));
         for (int i = 0; i < Episode.MEMORY_BYTES / LARGE.length; i++) {
@@ -96,7 +97,7 @@ final class Neighbours {
         createWithCost(groups, 1);
         for (int i = 0; i < 2000 * groups; i++) {
             long group = i % groups;
-            load(timeout -> gateway.propose(group, SMALL, timeout));
+            load(timeout -> gateway.propose(group, SMALL, timeout, Routing.FORWARD));
         }
         episode.stage.runFor(1000);
         probe(PROBE_TIMEOUT_MS / 2);
@@ -107,7 +108,7 @@ final class Neighbours {
         createWithCost(groups, HOUR_MS);
         for (long id = 0; id < groups; id++) {
             long group = id;
-            repeat(10 * groups, () -> load(timeout -> gateway.propose(group, LARGE, timeout)));
+            repeat(10 * groups, () -> load(timeout -> gateway.propose(group, LARGE, timeout, Routing.FORWARD)));
         }
         requireHealthyGroupServes();
     }
@@ -137,10 +138,10 @@ final class Neighbours {
         for (long id = 0; id < groups; id++) {
             long group = id;
             episode.callMs.put(group, HOUR_MS);
-            load(timeout -> member.propose(group, SMALL, timeout));
+            load(timeout -> member.propose(group, SMALL, timeout, Routing.FORWARD));
         }
         episode.stage.runFor(DETECTION_MS);
-        load(timeout -> member.propose(HEALTHY, SMALL, timeout));
+        load(timeout -> member.propose(HEALTHY, SMALL, timeout, Routing.FORWARD));
         load(timeout -> member.sessions().propose(HEALTHY, SMALL, timeout));
         load(timeout -> member.read(1, SMALL, timeout));
         load(timeout -> member.snapshot(1, timeout));
@@ -201,7 +202,7 @@ final class Neighbours {
         for (int round = 0; round < 10; round++) {
             List<CompletableFuture<?>> calls = new ArrayList<>();
             for (int i = 0; i < 8; i++) {
-                calls.add(gateway.propose(HEALTHY, LARGE, timeout));
+                calls.add(gateway.propose(HEALTHY, LARGE, timeout, Routing.FORWARD));
             }
             calls.forEach(episode::await);
             episode.await(member.read(HEALTHY, SMALL, timeout));

@@ -2,6 +2,7 @@ package io.flotilla.sim.fleet.episode;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.Routing;
 import io.flotilla.codec.FrameCodec;
 import io.flotilla.codec.FrameType;
 import io.flotilla.codec.MessageDecoder;
@@ -39,7 +40,7 @@ class OmittedLagReportsTest {
             hosts.stage.runFor(3000);
             hosts.stage.hang("h3", "apply-0", "apply-1", "apply-2", "apply-3");
             for (int group = 1; group <= GROUPS; group++) {
-                var unused = hosts.host(1).propose(group, new byte[16], ThinLinkHosts.TIMEOUT);
+                var unused = hosts.host(1).propose(group, new byte[16], ThinLinkHosts.TIMEOUT, Routing.FORWARD);
             }
             int unlimited = record(hosts);
             assertThat(reports.values()).hasSize(GROUPS).allMatch(count -> count >= SECONDS - 1);

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.Routing;
 import io.flotilla.statemachine.ReserveUse;
 import io.flotilla.statemachine.testkit.fs.CrashFileSystem;
 import java.io.IOException;
@@ -130,8 +131,8 @@ class ReserveTest {
     @Test
     void unflushedAndNewlyAdmittedBytesCount() throws IOException {
         leaveOnAll(RESERVE + 100_000);
-        List<? extends CompletableFuture<?>> burst = Stream.generate(
-                        () -> hosts.host(hosts.leader()).propose(GROUP, new byte[10_000], Episode.TIMEOUT))
+        List<? extends CompletableFuture<?>> burst = Stream.generate(() ->
+                        hosts.host(hosts.leader()).propose(GROUP, new byte[10_000], Episode.TIMEOUT, Routing.FORWARD))
                 .limit(50)
                 .toList();
         assertThat(burst.stream().filter(call -> hosts.failureOf(call) == null).count())
@@ -176,7 +177,7 @@ class ReserveTest {
     }
 
     private @Nullable Throwable propose(byte[] command) {
-        return hosts.failureOf(hosts.host("h1").propose(GROUP, command, Episode.TIMEOUT));
+        return hosts.failureOf(hosts.host("h1").propose(GROUP, command, Episode.TIMEOUT, Routing.FORWARD));
     }
 
     private void leaveOnAll(int freeBytes) throws IOException {

@@ -1,6 +1,7 @@
 package io.flotilla.sim.fleet.episode;
 
 import io.flotilla.LeaderInfo;
+import io.flotilla.Routing;
 import io.flotilla.sim.check.Invariant;
 import java.util.List;
 import java.util.Map;
@@ -70,7 +71,7 @@ final class ReturningHosts {
 
     private void writeToSome(String host) {
         for (long group = 1; group <= GROUPS / 2; group++) {
-            var unused = episode.stage.host(host).propose(group, new byte[1], Episode.TIMEOUT);
+            var unused = episode.stage.host(host).propose(group, new byte[1], Episode.TIMEOUT, Routing.FORWARD);
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.flotilla.sim.fleet.episode;
 
 import io.flotilla.ClientAccess;
+import io.flotilla.Routing;
 import io.flotilla.fleet.HostCounter;
 import io.flotilla.sim.ClientProcess;
 import io.flotilla.sim.check.Invariant;
@@ -124,7 +125,7 @@ final class SlowLookups {
             reads.add(episode.host(1).read(GROUP, "count", Episode.TIMEOUT));
         }
         while (!reads.stream().allMatch(CompletableFuture::isDone)) {
-            episode.await(episode.host(1).propose(GROUP, new byte[1], Duration.ofSeconds(1)));
+            episode.await(episode.host(1).propose(GROUP, new byte[1], Duration.ofSeconds(1), Routing.FORWARD));
             String status = episode.host(1).status();
             episode.require(!status.contains("STUCK"), () -> "a replica that serves reads is stuck: " + status);
             episode.stage.runFor(500);

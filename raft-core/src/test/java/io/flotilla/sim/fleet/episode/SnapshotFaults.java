@@ -3,6 +3,7 @@ package io.flotilla.sim.fleet.episode;
 import io.flotilla.GroupInfo;
 import io.flotilla.NodeHost;
 import io.flotilla.ReplicaRole;
+import io.flotilla.Routing;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.sim.SeededNumbers;
 import io.flotilla.sim.check.Invariant;
@@ -125,7 +126,7 @@ final class SnapshotFaults {
     private void createAndCompact(long group) {
         episode.create(group, group + 1, "h1", "h2", "h3");
         episode.await(host("h1").transferLeadership(group, 1, Episode.TIMEOUT));
-        episode.await(host("h1").propose(group, COMMAND, Episode.TIMEOUT));
+        episode.await(host("h1").propose(group, COMMAND, Episode.TIMEOUT, Routing.FORWARD));
         for (String hostId : List.of("h1", "h2", "h3")) {
             episode.await(host(hostId).read(group, "count", Episode.TIMEOUT));
             if (machineKind != StateMachineKind.ON_DISK) {
@@ -139,14 +140,16 @@ final class SnapshotFaults {
 
     /** Writes through h5, which is never faulty. */
     private void keepWriting(long group) {
-        var unused = host("h5").propose(group, COMMAND, Duration.ofSeconds(3)).whenComplete((result, failure) -> {
-            if (failure == null) {
-                writtenMs.put(group, episode.stage.nowMs());
-            }
-            if (loaded) {
-                episode.after(WRITE_PAUSE_MS, () -> keepWriting(group));
-            }
-        });
+        var unused = host("h5")
+                .propose(group, COMMAND, Duration.ofSeconds(3), Routing.FORWARD)
+                .whenComplete((result, failure) -> {
+                    if (failure == null) {
+                        writtenMs.put(group, episode.stage.nowMs());
+                    }
+                    if (loaded) {
+                        episode.after(WRITE_PAUSE_MS, () -> keepWriting(group));
+                    }
+                });
     }
 
     private void setFault(boolean value) {
@@ -221,7 +224,7 @@ final class SnapshotFaults {
         String hostId = problem.contains("restoring") || kind.host.equals("h4") ? "h4" : "h1";
         if (!problem.contains("progress") && hostId.equals("h1")) {
             // The failure of a snapshot that nothing needs any more is not reported for ever.
-            episode.await(host("h5").propose(HEALTHY.get(0), COMMAND, Episode.TIMEOUT));
+            episode.await(host("h5").propose(HEALTHY.get(0), COMMAND, Episode.TIMEOUT, Routing.FORWARD));
             var unused = host("h1").snapshot(kind.host.isEmpty() ? affected.get(0) : HEALTHY.get(0), Episode.TIMEOUT);
         }
         whileServing(() -> host(hostId).status().contains(problem), hostId + " does not report \"" + problem + "\"");

@@ -6,6 +6,7 @@ import static io.flotilla.sim.fleet.episode.StateHosts.TABLE_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.Routing;
 import io.flotilla.statemachine.StorageFullException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -147,7 +148,7 @@ class SpacePauseTest {
     }
 
     private @Nullable Throwable propose(String hostId) {
-        return hosts.failureOf(hosts.host(hostId).propose(GROUP, new byte[8], Episode.TIMEOUT));
+        return hosts.failureOf(hosts.host(hostId).propose(GROUP, new byte[8], Episode.TIMEOUT, Routing.FORWARD));
     }
 
     private void leave(int freeBytes, String hostId) throws IOException {

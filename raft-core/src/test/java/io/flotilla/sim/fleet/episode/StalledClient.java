@@ -4,6 +4,7 @@ import io.flotilla.ClientAccess;
 import io.flotilla.ClusterClient;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
 import io.flotilla.request.Futures;
 import io.flotilla.sim.ClientProcess;
 import io.flotilla.sim.check.Invariant;
@@ -58,7 +59,7 @@ final class StalledClient {
             calls.add(
                     episode.numbers.chance(25)
                             ? client.sessions().propose(GROUP, command, Episode.TIMEOUT)
-                            : client.propose(GROUP, command, Episode.TIMEOUT));
+                            : client.propose(GROUP, command, Episode.TIMEOUT, Routing.FORWARD));
         }
         // Shorter than the time after which a server is suspect, longer, and longer than the life of the connection.
         episode.stage.runFor(episode.numbers.pick(500, 1_500, 2_500, 5_000, 12_000));

@@ -3,6 +3,7 @@ package io.flotilla.sim.fleet.episode;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.sim.Stage;
@@ -63,7 +64,8 @@ class SyncPaceTest {
     private void writeFor(int periods, int bytesOfFirstGroup) {
         for (int period = 0; period < periods; period++) {
             for (int group = 1; group <= syncs.length; group++) {
-                var unused = host.propose(group, new byte[group == 1 ? bytesOfFirstGroup : 8], Episode.TIMEOUT);
+                var unused = host.propose(
+                        group, new byte[group == 1 ? bytesOfFirstGroup : 8], Episode.TIMEOUT, Routing.FORWARD);
             }
             stage.runFor(PERIOD_MS);
         }

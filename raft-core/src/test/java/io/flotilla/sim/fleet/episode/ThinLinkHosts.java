@@ -1,6 +1,7 @@
 package io.flotilla.sim.fleet.episode;
 
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.fleet.CounterHosts;
@@ -85,7 +86,7 @@ final class ThinLinkHosts extends CounterHosts {
         long startMs = stage.nowMs();
         byte[] payload = new byte[16];
         CompletableFuture<?> result = numbers.chance(WRITE_PERCENT)
-                ? host.propose(group, payload, TIMEOUT)
+                ? host.propose(group, payload, TIMEOUT, Routing.FORWARD)
                 : host.read(group, payload, TIMEOUT);
         results.issued++;
         var unused = result.thenRun(() -> {

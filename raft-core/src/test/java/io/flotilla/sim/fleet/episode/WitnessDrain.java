@@ -1,6 +1,7 @@
 package io.flotilla.sim.fleet.episode;
 
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.sim.Stage;
 import io.flotilla.sim.check.Invariant;
@@ -33,7 +34,7 @@ final class WitnessDrain {
 
             byte[] command = new byte[(int) episode.numbers.pick(60_000, 150_000)];
             Runnable write = () -> {
-                var unused = leader.propose(episode.numbers.below(groups), command, Episode.TIMEOUT);
+                var unused = leader.propose(episode.numbers.below(groups), command, Episode.TIMEOUT, Routing.FORWARD);
             };
             if (episode.numbers.chance(50)) {
                 stage.world().network().setBandwidth(episode.numbers.pick(1, 2), 3000);

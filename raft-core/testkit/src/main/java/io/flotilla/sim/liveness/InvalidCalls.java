@@ -30,7 +30,8 @@ final class InvalidCalls implements LivenessScenario {
         }
         NodeHost node = phase.nodeOf(host);
         CompletableFuture<?> ready = node.ready(group, FOR_EVER);
-        CompletableFuture<?> large = node.propose(group, new byte[Limits.MAX_PAYLOAD_BYTES + 1], FOR_EVER);
+        CompletableFuture<?> large =
+                node.propose(group, new byte[Limits.MAX_PAYLOAD_BYTES + 1], FOR_EVER, Routing.FORWARD);
         world.expect(
                 large.isCompletedExceptionally(),
                 Invariant.WELL_FORMED,

@@ -3,6 +3,7 @@ package io.flotilla.sim.work;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
 import io.flotilla.client.SessionCommand;
 import io.flotilla.sim.SeededNumbers;
 import io.flotilla.sim.Setting;
@@ -221,7 +222,7 @@ public final class Clients {
         // The recovery phase expects proposals to fail fast, whereas a session retries until the deadline.
         return world.shape().is(Setting.SESSIONS) && !stopped
                 ? sessions.propose(host, node, operation, payload, timeout)
-                : node.propose(operation.group(), payload, timeout);
+                : node.propose(operation.group(), payload, timeout, Routing.FORWARD);
     }
 
     private void stale(Pending entry, NodeHost node) {

@@ -2,6 +2,7 @@ package io.flotilla.sim.work;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
 import io.flotilla.sim.SeededNumbers;
@@ -41,7 +42,7 @@ final class SessionClients {
             host.mustEnd(opened, world.overdueNs(timeout.toNanos()), "opening a session of group " + key.group);
         }
         if (!opened.isDone() || opened.isCompletedExceptionally() || numbers.chance(10)) {
-            return node.propose(key.group, payload, timeout);
+            return node.propose(key.group, payload, timeout, Routing.FORWARD);
         }
         Session session = opened.join();
         var answer = numbers.chance(40)

@@ -2,6 +2,7 @@ package io.flotilla.example.kv.cluster;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.Routing;
 import io.flotilla.example.kv.api.Failure;
 import io.flotilla.example.kv.store.KvBatch;
 import io.flotilla.example.kv.store.KvQuery;
@@ -47,7 +48,7 @@ public final class TimeRefresh implements Runnable {
 
     private void refresh(long group) {
         var unused = host.read(group, new KvQuery.Applied(), timeout)
-                .thenCompose(caughtUp -> host.propose(group, NO_CHANGE.encode(), timeout))
+                .thenCompose(caughtUp -> host.propose(group, NO_CHANGE.encode(), timeout, Routing.FORWARD))
                 .whenComplete((result, failure) -> {
                     if (failure != null && !(Failure.unwrap(failure) instanceof FlotillaException.UnknownGroup)) {
                         pending.add(group);

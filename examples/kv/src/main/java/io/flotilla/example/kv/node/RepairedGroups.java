@@ -3,6 +3,7 @@ package io.flotilla.example.kv.node;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.RepairPlan;
+import io.flotilla.Routing;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.example.kv.api.Failure;
@@ -71,7 +72,7 @@ public final class RepairedGroups {
             throws KvStoreException {
         try {
             host.startReplica(group, GroupMachines.factory(machines.store()));
-            return host.propose(group, command.encode(), TIMEOUT);
+            return host.propose(group, command.encode(), TIMEOUT, Routing.FORWARD);
         } catch (FlotillaException e) {
             return CompletableFuture.failedFuture(e);
         }
