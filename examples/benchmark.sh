@@ -2,7 +2,7 @@
 # benchmark.sh write|read|idle [--name=value ...]: runs one workload on three hosts in one JVM; prints one JSON line.
 #   --round-trip-ms, --bandwidth-mbit and --flush-ms slow its links and log stores.
 #   --rate=N --reads=50 --distribution=zipf, after write, is an uneven load with random arrivals and reads on any host.
-#   --production, right after the workload, selects TLS, sessions, metrics and the G1 collector.
+#   --production, right after the workload, selects TLS, metrics and the G1 collector.
 # benchmark.sh build: builds without running.
 # benchmark.sh save [--name=value ...]: compares log store commits with a plain LMDB layout; one JSON line per case.
 # benchmark.sh snapshots [--name=value ...]: measures how snapshots affect concurrent writes; one JSON line.
@@ -42,7 +42,7 @@ fi
 collector=Parallel
 if [ "${2:-}" = --production ]; then
   collector=G1
-  set -- "$1" --tls=true --metrics=true "--sessions=$([ "$1" = write ] && echo true || echo false)" "${@:3}"
+  set -- "$1" --tls=true --metrics=true "${@:3}"
 fi
 # Without MetaspaceSize, loading classes triggers a full collection of 100 to 200 ms during some runs.
 heap=("-Xms${HEAP:-4g}" "-Xmx${HEAP:-4g}" $(default_collector "$collector" "${JOPTS:-}") -XX:MetaspaceSize=128m)

@@ -3,7 +3,7 @@
 #   Runs Flotilla and other Raft systems in turn and writes one JSON line per run to examples/benchmark/results/ROW.jsonl.
 #   Then updates the table in examples/benchmark/SPEED.md, or prints it if --results is given.
 #   examples/benchmark/rows.txt defines the rows; all run by default. "default" is Flotilla with default settings, and
-#   "production" adds TLS, sessions, metrics and G1. "flotilla" runs the state machine on the protocol thread, and "rocksdb" stores each write.
+#   "production" adds TLS, metrics and G1. "flotilla" runs the state machine on the protocol thread, and "rocksdb" stores each write.
 #   "pebble" and "tan" are dragonboat's log stores, and "pebble-disk" also stores each write.
 # compare.sh --table
 #   Regenerates the tables and the chart from existing results.

@@ -78,7 +78,7 @@ public final class ClusterClient implements GroupCaller, AutoCloseable {
 
     @Override
     public CompletableFuture<ProposalResult> propose(long groupId, byte[] payload, Duration timeout) {
-        return client.propose(groupId, payload, timeout);
+        return client.sessions.proposeInOrder(groupId, payload, timeout);
     }
 
     @Override

@@ -80,9 +80,18 @@ public final class GroupClient<C, Q, R> {
         return groupId;
     }
 
-    /** Proposes a command without retries; see {@link NodeHost#propose(long, byte[], Duration)}. */
+    /**
+     * Proposes a command, to be applied at most once and in the order of the calls, and retries it until the timeout;
+     * see {@link GroupCaller#propose(long, byte[], Duration)}.
+     */
     public CompletableFuture<Applied<R>> propose(C command, Duration timeout) {
         return call(() -> host.propose(groupId, encode(codec.commands(), command), timeout), this::decodeApplied);
+    }
+
+    /** Makes a raw proposal, without a session; see {@link GroupCaller#propose(long, byte[], Duration, Routing)}. */
+    public CompletableFuture<Applied<R>> propose(C command, Duration timeout, Routing routing) {
+        return call(
+                () -> host.propose(groupId, encode(codec.commands(), command), timeout, routing), this::decodeApplied);
     }
 
     /**

@@ -198,9 +198,14 @@ public record LogFetch(long groupId, LogPosition from, int waitMs, int maxBytes,
         long term = in.getLong();
         long sessionId = in.getLong();
         long sequence = in.getLong();
-        LogEntry.Type type = sessionId == 0 ? LogEntry.Type.COMMAND : LogEntry.Type.SESSION_COMMAND;
         return new LogEntry(
-                index, term, type, readBytes(in, in.getInt()), sessionId, sequence, withIndex(history, index + 1));
+                index,
+                term,
+                LogEntry.Type.COMMAND,
+                readBytes(in, in.getInt()),
+                sessionId,
+                sequence,
+                withIndex(history, index + 1));
     }
 
     private static byte[] readBytes(ByteBuffer in, int length) {

@@ -10,7 +10,7 @@ import java.nio.ByteOrder;
  * <pre>
  *  0  u8   operation: 1 open, 2 command, 3 close
  *  1  i64  session id: the index of the entry that opened it (0 in that entry)
- *  9  i64  random token, because an imported group issues the same indexes again
+ *  9  i64  random token, because an imported group issues the same indexes again; see {@link #newToken}
  * 17  i64  sequence number, from 1
  * 25  u16  distance back to the lowest sequence number whose result the client still needs
  * 27       the command
@@ -29,7 +29,25 @@ public final class SessionEntry {
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
     private static final VarHandle CHAR = MethodHandles.byteArrayViewVarHandle(char[].class, ByteOrder.LITTLE_ENDIAN);
 
+    /** The low bits of the token of a session that may be closed once it is unused. Other tokens are random. */
+    private static final long MANAGED_TAG = 0x6d616eL;
+
+    private static final long TAG_MASK = (1L << 24) - 1;
+
     private SessionEntry() {}
+
+    /** Makes a token from a random number. A managed session is one whose owner opens another if it is closed. */
+    public static long newToken(long random, boolean isManaged) {
+        return isManaged ? (random & ~TAG_MASK) | MANAGED_TAG : isManaged(random) ? random + 1 : random;
+    }
+
+    public static boolean isManaged(long token) {
+        return (token & TAG_MASK) == MANAGED_TAG;
+    }
+
+    public static boolean isOpening(byte[] entry) {
+        return operation(entry, 0, entry.length) == OPEN;
+    }
 
     /** Returns an entry with a copy of {@code command} and no sequence number yet. */
     public static byte[] encode(byte operation, long sessionId, long token, byte[] command) {

@@ -213,6 +213,11 @@ final class WorkerServices implements ReplicaServices, SteadyReplicas.Output {
     }
 
     @Override
+    public void offer(Proposal proposal) {
+        parts.inbox.offer(proposal);
+    }
+
+    @Override
     public long nowNs() {
         return parts.timers.nowNs();
     }

@@ -35,6 +35,7 @@ final class ApplyFeed {
     private final ReplicaMachine machine;
 
     private final ReplicaServices services;
+    private final SessionExpiry expiry;
     /** Null unless the state machine has leader callbacks. */
     private final @Nullable LeaderEvents leaderEvents;
     /** The task object that is reused; null until it is needed, and while the replica sleeps. */
@@ -80,6 +81,7 @@ final class ApplyFeed {
         this.machine = machine;
         this.services = services;
         this.applied = machine.appliedIndex();
+        this.expiry = new SessionExpiry(services.nowNs(), raft.commitIndex());
         this.versions = RequiredVersions.of(
                 raft, replica.handle(), services.peers(), services.host().hostId());
         this.leaderEvents = machine.isLeaderAware() ? new LeaderEvents(raft) : null;
@@ -392,6 +394,7 @@ final class ApplyFeed {
             applied = done.high - 1;
             entriesPerSlice = done.size.entriesPerSlice();
             replica.handle().limit().onProgress();
+            expiry.onApplied(replica, applied, services);
             if (done.run != null) {
                 appliedBytes += done.run.onApplied(replica.snapshots().retained()::onApplied);
                 run = null;

@@ -4,6 +4,8 @@ import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.MembershipEntry;
+import io.flotilla.raft.RaftNode;
+import io.flotilla.raft.RoleKind;
 import io.flotilla.request.FeatureRequest;
 import io.flotilla.request.MembershipRequest;
 import io.flotilla.request.Proposal;
@@ -127,9 +129,12 @@ final class PendingChanges {
                 MembershipEntry committed = replica.raft().committedMembership();
                 all.remove();
                 services.runCallback(() -> read.answer(committed));
-            } else if (current && call.request instanceof Proposal) {
-                all.remove();
-                services.fail(call.request, sessionRefusal());
+            } else if (current && call.request instanceof Proposal proposal) {
+                FlotillaException refusal = sessionRefusal(proposal, nowNs);
+                if (refusal != null) {
+                    all.remove();
+                    services.fail(proposal, refusal);
+                }
             }
         }
         retryAtNs = Long.MAX_VALUE;
@@ -142,12 +147,20 @@ final class PendingChanges {
     /**
      * The error for a withheld session proposal, once its {@link CommitBarrier} is reached. By then the log shows
      * whether the group has sessions, because a session is opened before its commands are proposed. If the group has
-     * sessions, {@code NoLeader} makes the proposal retry.
+     * sessions, {@code NoLeader} makes the proposal retry. Null for an opening that waits to record the feature.
      */
-    private FlotillaException sessionRefusal() {
+    private @Nullable FlotillaException sessionRefusal(Proposal proposal, long nowNs) {
+        RaftNode raft = replica.raft();
         long groupId = replica.key().groupId();
-        return replica.raft().membership().features().supports(GroupFeatures.SESSIONS)
-                ? new FlotillaException.NoLeader(groupId)
+        boolean records = proposal.opensSession() && raft.role() == RoleKind.LEADER;
+        if (records && !raft.membership().features().supports(GroupFeatures.SESSIONS)) {
+            FeatureChange.tryRecord(GroupFeatures.SESSIONS, raft, nowNs);
+        }
+        if (raft.membership().features().supports(GroupFeatures.SESSIONS) || (proposal.opensSession() && !records)) {
+            return new FlotillaException.NoLeader(groupId);
+        }
+        return records
+                ? null
                 : new FlotillaException.SessionExpired(
                         Outcome.UNKNOWN, "group " + groupId + " has no sessions; open a new one");
     }

@@ -239,6 +239,11 @@ final class PendingProposals {
         }
     }
 
+    /** Adds the unanswered proposals of the appended batches whose deadline is not after {@code untilNs}. */
+    void collectAppended(long untilNs, List<Proposal> into) {
+        appended.forEach(batch -> batch.collectLate(untilNs, into));
+    }
+
     /** Removes all appended batches, after a loss of leadership or a stop. */
     List<ProposalBatch> takeAppended() {
         List<ProposalBatch> all = new ArrayList<>(appended);

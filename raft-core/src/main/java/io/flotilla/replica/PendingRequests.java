@@ -3,6 +3,7 @@ package io.flotilla.replica;
 import java.util.stream.Stream;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.config.Limits;
 import io.flotilla.model.EntryKind;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.LocalInput;
@@ -39,6 +40,8 @@ final class PendingRequests {
     private static final int MAX_WAITING_READS = 65_536;
 
     private static final int MAX_AWAITING_READY = 1024;
+    /** How long a former leader may take to apply a session entry, before its caller is sent to the new leader. */
+    private static final long FORMER_LEADER_NS = 500_000_000L;
 
     private final Replica replica;
     private final ReplicaKey key;
@@ -72,6 +75,9 @@ final class PendingRequests {
     private final boolean serialLookups;
 
     private final List<ReadyRequest> awaitingReady = new ArrayList<>(1);
+    /** When the session entries that outlast a leadership are given up; {@code Long.MAX_VALUE} for never. */
+    private long sessionsLeaveNs = Long.MAX_VALUE;
+
     private final PendingChanges changes;
     private @Nullable PendingLeadershipTransfer transfer;
 
@@ -110,7 +116,7 @@ final class PendingRequests {
 
     /** Whether all callers wait for appended proposals that are not late. Those need no deadline check. */
     boolean isOnSchedule(long nowNs, long protocolNowNs) {
-        return proposals.isOnSchedule(nowNs, protocolNowNs) && hasOnlyProposals();
+        return proposals.isOnSchedule(nowNs, protocolNowNs) && hasOnlyProposals() && sessionsLeaveNs > nowNs;
     }
 
     /** Whether a proposal or a ReadIndex request is in flight. */
@@ -122,7 +128,8 @@ final class PendingRequests {
     long nextPollNs(long nowNs, long protocolNowNs) {
         long inNs = changes.retryInNs(protocolNowNs);
         inNs = transfer == null ? inNs : Math.min(inNs, transfer.startInNs(protocolNowNs));
-        return Math.min(inNs == Long.MAX_VALUE ? inNs : nowNs + inNs, nextQueueCheckNs(nowNs, protocolNowNs));
+        long nextNs = Math.min(inNs == Long.MAX_VALUE ? inNs : nowNs + inNs, nextQueueCheckNs(nowNs, protocolNowNs));
+        return sessionsLeaveNs > nowNs ? Math.min(nextNs, sessionsLeaveNs) : nextNs;
     }
 
     private long nextQueueCheckNs(long nowNs, long protocolNowNs) {
@@ -344,7 +351,7 @@ final class PendingRequests {
             }
             if (mayHaveSessionEntries && !hasSessions()) {
                 mayHaveSessionEntries = false;
-                withholdSessionEntries();
+                withholdSessionEntries(nowNs);
             }
             GroupClock clock = replica.clock();
             Proposal timer = clock == null ? null : clock.timerToWithdraw();
@@ -385,10 +392,16 @@ final class PendingRequests {
     }
 
     /**
-     * Keeps session entries out of the log of a group without sessions. Their proposals wait for a commit barrier
-     * instead of failing, because a deposed leader may have missed the entry that enabled sessions.
+     * Records the feature for a group's first session. Until then, keeps session entries out of the log. Their
+     * proposals wait for a commit barrier instead of failing, because a deposed leader may have missed the feature.
      */
-    private void withholdSessionEntries() {
+    private void withholdSessionEntries(long nowNs) {
+        if (proposals.waiting().stream().anyMatch(Proposal::opensSession)) {
+            FeatureChange.tryRecord(GroupFeatures.SESSIONS, raft, nowNs);
+        }
+        if (hasSessions()) {
+            return; // the entries follow the feature in the log, so that need not be committed
+        }
         List<Proposal> withheld = new ArrayList<>(0);
         proposals.waiting().removeIf(proposal -> proposal.kind() == EntryKind.SESSION && withheld.add(proposal));
         withheld.forEach(changes::add);
@@ -531,6 +544,10 @@ final class PendingRequests {
         for (Proposal proposal : appended) {
             services.fail(proposal, timeoutError(Outcome.UNKNOWN));
         }
+        if (sessionsLeaveNs <= nowNs) {
+            sessionsLeaveNs = Long.MAX_VALUE;
+            failSessionEntriesOfFormerLeader(nowNs);
+        }
         lookups.removeIf(LookupTask::isDone);
         lookups.forEach(lookup -> lookup.collectLate(nowNs, lateReads));
         passSlowLookups(nowNs);
@@ -583,6 +600,20 @@ final class PendingRequests {
         if (!queries.isEmpty()) {
             failReads(queries, new FlotillaException.NoLeader(key.groupId()));
         }
+        sessionsLeaveNs = isInProgress() ? services.nowNs() + FORMER_LEADER_NS : Long.MAX_VALUE;
+    }
+
+    /** This replica may be cut off, or its state machine may hang. The new leader can answer a repetition. */
+    private void failSessionEntriesOfFormerLeader(long nowNs) {
+        if (raft.role() == RoleKind.LEADER) {
+            return;
+        }
+        long latestNs = nowNs + 2 * Limits.MAX_TIMEOUT.toNanos();
+        List<Proposal> unanswered = new ArrayList<>(0);
+        feed.collectLate(latestNs, unanswered, new ArrayList<>(0));
+        proposals.collectAppended(latestNs, unanswered);
+        unanswered.removeIf(proposal -> proposal.kind() != EntryKind.SESSION);
+        unanswered.forEach(proposal -> services.fail(proposal, leadershipLost()));
     }
 
     private FlotillaException leadershipLost() {

@@ -72,6 +72,9 @@ public interface ReplicaServices extends Responder {
     /** Routes a transfer like a caller's, so that the worker's limit on transfers applies. */
     void submit(TransferRequest transfer);
 
+    /** Queues a proposal for which no caller waits, behind the callers' requests. An overloaded worker drops it. */
+    void offer(Proposal proposal);
+
     /** Called when the time of the next timer entry may have changed. */
     void reschedule(GroupClock clock);
 

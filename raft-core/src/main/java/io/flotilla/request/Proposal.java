@@ -7,7 +7,8 @@ import io.flotilla.config.Limits;
 import io.flotilla.model.EntryKind;
 
 /** A command for a group's log. It is the only object that the leader's host allocates for each proposal. */
-public sealed class Proposal extends RoutedRequest<ProposalResult> permits FencedProposal, PreparedProposal {
+public sealed class Proposal extends RoutedRequest<ProposalResult>
+        permits FencedProposal, PreparedProposal, SessionAttempt {
     private final byte[] payload;
     private final byte kind;
     private boolean usesReserve;
@@ -39,6 +40,10 @@ public sealed class Proposal extends RoutedRequest<ProposalResult> permits Fence
     public boolean isLarge() {
         return commandLength()
                 > (kind == EntryKind.SESSION ? Limits.MAX_SESSION_PAYLOAD_BYTES : Limits.MAX_PAYLOAD_BYTES);
+    }
+
+    public boolean opensSession() {
+        return kind == EntryKind.SESSION && SessionEntry.isOpening(payload);
     }
 
     public byte kind() {

@@ -30,6 +30,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.agrona.collections.LongLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -525,6 +526,14 @@ public final class ReplicaMachine {
     public @Nullable SkippedEntries skippedEntries() {
         SessionFilter filter = sessions;
         return filter == null ? null : filter.table().skippedEntries();
+    }
+
+    /** See {@link SessionTable#forUnused}. Call only while nothing is being applied. */
+    public void forUnusedSessions(long index, LongLongConsumer action) {
+        SessionFilter filter = sessions;
+        if (filter != null) {
+            filter.table().forUnused(index, action);
+        }
     }
 
     /** The encoded session table at the applied index. Call only while nothing is being applied. */

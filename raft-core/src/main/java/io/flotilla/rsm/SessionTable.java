@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import org.agrona.collections.Long2ObjectHashMap;
+import org.agrona.collections.LongLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -178,6 +179,14 @@ public final class SessionTable {
         return session != null
                 && session.token == SessionEntry.token(entry, 0)
                 && session.verdictOn(SessionEntry.sequence(entry, 0)) == Verdict.RUN;
+    }
+
+    /** Passes on the id and the token of each managed session that has had no entry after {@code index}, by id. */
+    void forUnused(long index, LongLongConsumer action) {
+        sessions.values().stream()
+                .filter(session -> session.lastUsedIndex <= index && SessionEntry.isManaged(session.token))
+                .sorted(Comparator.comparingLong(session -> session.id))
+                .forEach(session -> action.accept(session.id, session.token));
     }
 
     /** Whether the client may still ask for the result of this command. */

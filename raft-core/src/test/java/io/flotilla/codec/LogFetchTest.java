@@ -20,7 +20,7 @@ class LogFetchTest {
             80,
             LogFetch.Gap.NONE,
             "a",
-            List.of(new LogEntry(6, 2, LogEntry.Type.SESSION_COMMAND, new byte[] {8}, 3, 4, LogPosition.ofIndex(7))));
+            List.of(new LogEntry(6, 2, LogEntry.Type.COMMAND, new byte[] {8}, 3, 4, LogPosition.ofIndex(7))));
 
     @Test
     void valuesEncodeToTheirGoldenBytesAndBack() {

@@ -97,6 +97,14 @@ final class LeaderLookup {
         return lookup != null && lookup.groupExists;
     }
 
+    /** Whether the running lookup has taken a response timeout. */
+    boolean isLate(long groupId) {
+        Lookup lookup = lookups.get(groupId);
+        return lookup != null
+                && timers.nowNs() - lookup.startedNs
+                        >= outbound.links().timings().responseTimeoutNs();
+    }
+
     /** Starts a lookup, unless one is running or the cached leader is usable. */
     Result find(Request request) {
         long groupId = request.groupId();

@@ -11,10 +11,13 @@ import io.flotilla.config.Limits;
 import io.flotilla.request.Futures;
 import io.flotilla.request.MessageLimits;
 import io.flotilla.request.Request;
+import io.flotilla.request.RoutedRequest;
+import io.flotilla.request.SessionAttempt;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
@@ -32,6 +35,7 @@ final class ClientSession implements Session {
     private static final byte IN_FLIGHT = 2;
 
     private static final int LATENCY_SAMPLES = 16;
+    private static final long USE_PRECISION_NS = 100_000_000L;
 
     private final RequestPort requests;
     private final long groupId;
@@ -53,6 +57,10 @@ final class ClientSession implements Session {
     /** The proposals that have found the session expired, and are not back in their pool's queue yet. */
     private @Nullable Set<SessionProposal> returning;
 
+    private final CommandOrder order;
+    /** When the pool last used this session for a command. A race only leaves a slightly older time. */
+    private long usedNs;
+
     private volatile boolean closed;
     /** The average time that commands from the queue have taken after their turn. A race only loses a sample. */
     private volatile long latencyNs;
@@ -62,6 +70,8 @@ final class ClientSession implements Session {
         this.groupId = groupId;
         this.id = id;
         this.token = token;
+        this.order = new CommandOrder(requests, this::serveQueue);
+        this.usedNs = requests.nowNs();
     }
 
     @Override
@@ -73,7 +83,7 @@ final class ClientSession implements Session {
     public CompletableFuture<ProposalResult> propose(byte[] payload, Duration timeout) {
         long timeoutNs = Request.timeoutNs(timeout);
         try {
-            return send(proposalOf(requireEntry(payload, IN_FLIGHT), false), timeoutNs);
+            return send(new Command(requireEntry(payload, IN_FLIGHT), false), timeoutNs);
         } catch (FlotillaException e) {
             return requests.metrics().countRefusal(HostMetrics.Operation.PROPOSAL, e);
         }
@@ -102,7 +112,7 @@ final class ClientSession implements Session {
                     command + " belongs to another session; repeat it with NodeHost.propose"));
         }
         setState(command.sequence(), IN_FLIGHT);
-        return send(proposalOf(entry, true), timeoutNs);
+        return send(new Command(entry, true), timeoutNs);
     }
 
     @Override
@@ -137,7 +147,7 @@ final class ClientSession implements Session {
                 ? requests.copyLarge(groupId, payload.length, () -> encode(payload))
                 : encode(payload);
         synchronized (lock) {
-            if ((queue != null && !isNext) || !advanceWindow()) {
+            if ((!isNext && (queue != null || order.holdsCommands())) || !advanceWindow()) {
                 return null;
             }
             if (next - lowest == states.length) {
@@ -160,10 +170,11 @@ final class ClientSession implements Session {
         return next - lowest < Limits.SESSION_WINDOW;
     }
 
-    /** Whether the window has room for another command. */
+    /** Whether the window has room for another command, and no repetition has to go first. */
     boolean hasRoom() {
         synchronized (lock) {
-            return next - lowest < Limits.SESSION_WINDOW || states[slot(lowest)] != IN_FLIGHT;
+            return !order.holdsCommands()
+                    && (next - lowest < Limits.SESSION_WINDOW || states[slot(lowest)] != IN_FLIGHT);
         }
     }
 
@@ -183,11 +194,17 @@ final class ClientSession implements Session {
 
     /** A proposal that has found the session expired is back in the queue, or has failed. */
     void onReturned(SessionProposal proposal) {
-        Runnable serve;
         synchronized (lock) {
             if (returning != null) {
                 returning.remove(proposal);
             }
+        }
+        serveQueue();
+    }
+
+    private void serveQueue() {
+        Runnable serve;
+        synchronized (lock) {
             serve = queue;
         }
         if (serve != null) {
@@ -201,6 +218,21 @@ final class ClientSession implements Session {
             return LongStream.range(lowest, next).anyMatch(sequence -> states[slot(sequence)] == IN_FLIGHT)
                     || (returning != null && !returning.stream().allMatch(SessionProposal::isCancelled));
         }
+    }
+
+    long usedNs() {
+        return usedNs;
+    }
+
+    void onUsed(long nowNs) {
+        if (nowNs - usedNs > USE_PRECISION_NS) { // rarely writes, because many threads read this object
+            usedNs = nowNs;
+        }
+    }
+
+    /** Whether new calls wait behind repetitions. */
+    boolean holdsCommands() {
+        return order.holdsCommands();
     }
 
     long latencyNs() {
@@ -233,32 +265,9 @@ final class ClientSession implements Session {
      * @return null if the call must wait, because the window is full or earlier calls wait
      */
     @Nullable
-    SessionProposal tryNewProposal(byte[] payload, boolean isNext) {
+    SessionProposal tryNewProposal(byte[] payload, boolean isNext, boolean isOrdered) {
         byte[] entry = tryNewEntry(payload, IN_FLIGHT, isNext);
-        return entry == null ? null : proposalOf(entry, false);
-    }
-
-    private SessionProposal proposalOf(byte[] entry, boolean prepared) {
-        long sequence = SessionEntry.sequence(entry, 0);
-        // A prepared command may have been proposed before, here or elsewhere.
-        RetriedRequest.Effect effect = prepared ? RetriedRequest.Effect.POSSIBLE : RetriedRequest.Effect.NONE_YET;
-        return new SessionProposal(requests, groupId, entry, effect) {
-            @Override
-            boolean isAwaited() {
-                synchronized (lock) {
-                    return queue != null;
-                }
-            }
-
-            @Override
-            void beforeAnswer(@Nullable Throwable failure) {
-                if (!prepared && failure instanceof FlotillaException.SessionExpired) {
-                    closed = true;
-                    addReturning(this);
-                }
-                setState(sequence, prepared && failure != null ? REPEATABLE : DONE);
-            }
-        };
+        return entry == null ? null : isOrdered ? new OrderedCommand(entry) : new Command(entry, false);
     }
 
     private CompletableFuture<ProposalResult> send(SessionProposal proposal, long timeoutNs) {
@@ -288,5 +297,74 @@ final class ClientSession implements Session {
 
     private int slot(long sequence) {
         return (int) (sequence & (states.length - 1));
+    }
+
+    /** A command that holds its sequence number until it ends. */
+    private class Command extends SessionProposal {
+        private final boolean prepared;
+
+        /** A prepared command may have been proposed before, here or elsewhere. */
+        Command(byte[] entry, boolean prepared) {
+            super(
+                    ClientSession.this.requests,
+                    ClientSession.this.groupId,
+                    entry,
+                    prepared ? Effect.POSSIBLE : Effect.NONE_YET);
+            this.prepared = prepared;
+        }
+
+        @Override
+        final boolean isAwaited() {
+            synchronized (lock) {
+                return queue != null;
+            }
+        }
+
+        @Override
+        void beforeAnswer(@Nullable Throwable failure) {
+            if (!prepared && failure instanceof FlotillaException.SessionExpired) {
+                closed = true;
+                addReturning(this);
+            }
+            setState(sequence(), prepared && failure != null ? REPEATABLE : DONE);
+        }
+    }
+
+    /** A command that is sent and repeated in its turn; see {@link CommandOrder}. */
+    private final class OrderedCommand extends Command {
+        private final CommandOrder.Place place = new CommandOrder.Place(this);
+
+        OrderedCommand(byte[] entry) {
+            super(entry, false);
+        }
+
+        @Override
+        void offer(RoutedRequest<ProposalResult> attempt) {
+            order.send(place, (SessionAttempt) attempt);
+        }
+
+        @Override
+        void pause(FlotillaException failure, long pauseNs) {
+            order.hold(place, failure, pauseNs);
+        }
+
+        @Override
+        @Nullable
+        FlotillaException checkResult(@Nullable ProposalResult result) {
+            return order.end(place, result, true)
+                    ? null
+                    : new FlotillaException.ResultUnavailable(
+                            "the command was applied at index "
+                                    + Objects.requireNonNull(result).index() + " of group " + groupId
+                                    + ", but not in the order of its call, because messages were lost; do not propose it again");
+        }
+
+        @Override
+        void beforeAnswer(@Nullable Throwable failure) {
+            if (failure != null) {
+                order.end(place, null, Futures.toFlotillaException(failure).outcome() == Outcome.APPLIED);
+            }
+            super.beforeAnswer(failure);
+        }
     }
 }

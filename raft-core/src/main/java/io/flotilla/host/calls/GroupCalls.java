@@ -6,6 +6,7 @@ import io.flotilla.LeaderInfo;
 import io.flotilla.Routing;
 import io.flotilla.client.Session;
 import io.flotilla.codec.GroupCall;
+import io.flotilla.codec.SessionEntry;
 import io.flotilla.engine.runtime.SplitMixRandom;
 import io.flotilla.host.calls.RetriedRequest.Effect;
 import io.flotilla.host.replicas.LocalReplicas;
@@ -31,6 +32,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Calls that work on any host: they use the local replica if there is one, and otherwise the leader's. Thread safe. */
@@ -204,13 +206,23 @@ public final class GroupCalls implements SessionOpener {
                 : useFeature(groupId, GroupFeatures.SESSIONS, 0, timeout);
     }
 
+    /** A leader records the feature with the first opening. One of release 0.12 refuses it, and must be asked. */
     @Override
-    public CompletableFuture<Session> openSession(long groupId, Duration timeout) {
+    public CompletableFuture<Session> openSession(long groupId, boolean isManaged, Duration timeout) {
         long deadlineNs = requests.nowNs() + Request.timeoutNs(timeout);
-        long token = nextToken();
-        return Futures.then(
-                useSessions(groupId, timeout),
-                nothing -> SessionOpener.open(requests, groupId, token, deadlineNs - requests.nowNs()));
+        long token = SessionEntry.newToken(nextToken(), isManaged);
+        Supplier<CompletableFuture<Session>> opening =
+                () -> SessionOpener.open(requests, groupId, token, deadlineNs - requests.nowNs());
+        CompletableFuture<Session> opened = opening.get()
+                .exceptionallyCompose(cause -> cause instanceof FlotillaException.SessionExpired
+                        ? useFeature(
+                                        groupId,
+                                        GroupFeatures.SESSIONS,
+                                        0,
+                                        Duration.ofNanos(deadlineNs - requests.nowNs()))
+                                .thenCompose(nothing -> opening.get())
+                        : CompletableFuture.failedFuture(cause));
+        return Futures.relay(opened, new CallerFuture<>());
     }
 
     private <R extends @Nullable Object> CompletableFuture<R> callWithRetries(

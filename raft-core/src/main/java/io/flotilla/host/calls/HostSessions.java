@@ -16,8 +16,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Proposes commands through the sessions that a host or a client shares between its callers. Thread safe. */
 public final class HostSessions implements ManagedSessions {
+    /** The group of a session that has been unused for longer may be asleep. */
+    private static final long RECENT_NS = 10_000_000_000L;
+
     private final RequestPort requests;
-    private final PacedOpenings opener;
+    private final SessionOpener opener;
     private final SessionPool forProposals;
     /**
      * Prepared commands have their own sessions, so that other proposals do not push them out of the window of sequence
@@ -29,9 +32,9 @@ public final class HostSessions implements ManagedSessions {
 
     public HostSessions(RequestPort requests, SessionOpener calls) {
         this.requests = requests;
-        this.opener = new PacedOpenings(requests, calls);
-        this.forProposals = new SessionPool(requests, opener);
-        this.forPrepared = new SessionPool(requests, opener);
+        this.opener = calls;
+        this.forProposals = new SessionPool(requests, opener, true);
+        this.forPrepared = new SessionPool(requests, opener, false);
         this.usesReserve = false;
     }
 
@@ -56,15 +59,28 @@ public final class HostSessions implements ManagedSessions {
     @Override
     public CompletableFuture<ProposalResult> propose(
             long groupId, byte[] payload, Duration timeout, Duration leaderTimeout) {
-        if (payload.length > requests.limits().maxSessionBytes()) {
-            return requests.metrics().countRefusal(HostMetrics.Operation.PROPOSAL, tooBig(payload));
-        }
-        long nowNs = requests.nowNs();
         long timeoutNs = Request.timeoutNs(timeout);
         long reservedNs = Math.max(0, timeoutNs - Request.timeoutNs(leaderTimeout));
-        ManagedProposal proposal = new ManagedProposal(groupId, nowNs, nowNs + timeoutNs, reservedNs);
+        return propose(groupId, payload, timeoutNs, reservedNs, false);
+    }
+
+    /** See {@link io.flotilla.GroupCaller#propose(long, byte[], Duration)}. */
+    public CompletableFuture<ProposalResult> proposeInOrder(long groupId, byte[] payload, Duration timeout) {
+        return propose(groupId, payload, Request.timeoutNs(timeout), 0, true);
+    }
+
+    private CompletableFuture<ProposalResult> propose(
+            long groupId, byte[] payload, long timeoutNs, long reservedNs, boolean isOrdered) {
+        int maxBytes =
+                isOrdered ? requests.limits().maxBytes() : requests.limits().maxSessionBytes();
+        if (payload.length > maxBytes) {
+            return requests.metrics()
+                    .countRefusal(HostMetrics.Operation.PROPOSAL, MessageLimits.tooBig(payload.length, maxBytes));
+        }
+        long nowNs = requests.nowNs();
+        ManagedProposal proposal = new ManagedProposal(groupId, nowNs, nowNs + timeoutNs, reservedNs, isOrdered);
         requests.metrics().countWhenDone(HostMetrics.Operation.PROPOSAL, proposal);
-        proposal.submit(payload, nowNs, false);
+        proposal.submit(payload, nowNs, SessionPool.NO_TURN);
         return proposal;
     }
 
@@ -85,7 +101,7 @@ public final class HostSessions implements ManagedSessions {
 
     /** Opens a session that belongs to the caller. */
     public CompletableFuture<Session> openSession(long groupId, Duration timeout) {
-        return opener.open(groupId, timeout, () -> {});
+        return opener.openSession(groupId, false, timeout);
     }
 
     /** Proposes or repeats a command that was prepared on any host. */
@@ -105,9 +121,14 @@ public final class HostSessions implements ManagedSessions {
         return proposal.start(Request.timeoutNs(timeout));
     }
 
-    /** Closes the sessions of {@link #propose}. Those of {@link #prepare} stay, for stored commands. */
+    /**
+     * Closes the sessions that {@link #propose} has used recently. The others are left to their leaders, so that no
+     * group wakes. Those of {@link #prepare} stay, for stored commands.
+     */
     public CompletableFuture<@Nullable Void> close(Duration timeout) {
+        long nowNs = requests.nowNs();
         return Futures.allSettled(forProposals.sessions().stream()
+                .filter(session -> nowNs - session.usedNs() < RECENT_NS)
                 .map(session -> session.close(timeout))
                 .toList());
     }
@@ -142,21 +163,24 @@ public final class HostSessions implements ManagedSessions {
         /** The last part of the timeout, which only serves to learn an unknown outcome. */
         private final long reservedNs;
 
+        private final boolean isOrdered;
+
         private volatile @Nullable SessionProposal current;
 
-        ManagedProposal(long groupId, long startNs, long deadlineNs, long reservedNs) {
+        ManagedProposal(long groupId, long startNs, long deadlineNs, long reservedNs, boolean isOrdered) {
             this.groupId = groupId;
             this.startNs = startNs;
             this.deadlineNs = deadlineNs;
             this.reservedNs = reservedNs;
+            this.isOrdered = isOrdered;
         }
 
         /**
          * Proposes the command in the group's shared session. Does not retain {@code payload}.
          *
-         * @param hadTurn see {@link SessionPool#await}
+         * @param turn see {@link SessionPool#await}
          */
-        void submit(byte[] payload, long nowNs, boolean hadTurn) {
+        void submit(byte[] payload, long nowNs, long turn) {
             if (isDone()) {
                 return;
             }
@@ -165,7 +189,7 @@ public final class HostSessions implements ManagedSessions {
             try {
                 proposal = open == null ? null : tryNewProposal(open, payload, false);
                 if (open == null || proposal == null) {
-                    await(requests.copyOf(groupId, payload), hadTurn);
+                    await(requests.copyOf(groupId, payload), turn);
                     return;
                 }
             } catch (FlotillaException e) {
@@ -176,9 +200,9 @@ public final class HostSessions implements ManagedSessions {
             var unused = proposal.start(deadlineNs - nowNs, nowNs);
         }
 
-        private void await(byte[] payload, boolean hadTurn) {
+        private void await(byte[] payload, long turn) {
             var timeout = new SessionPool.Timeout(startNs, deadlineNs, reservedNs);
-            forProposals.await(groupId, payload.length, timeout, hadTurn, new SessionPool.User() {
+            forProposals.await(groupId, payload.length, timeout, turn, new SessionPool.User() {
                 @Override
                 public Runnable use(ClientSession session) {
                     return sendInTurn(session, payload);
@@ -205,7 +229,7 @@ public final class HostSessions implements ManagedSessions {
                 return () -> completeExceptionally(e);
             }
             if (proposal == null) {
-                return () -> submit(payload, nowNs, true);
+                return () -> submit(payload, nowNs, SessionPool.NO_TURN - 1);
             }
             CompletableFuture<ProposalResult> sent = proposal.start(deadlineNs - nowNs, nowNs);
             return () -> {
@@ -222,13 +246,14 @@ public final class HostSessions implements ManagedSessions {
         private @Nullable SessionProposal tryNewProposal(ClientSession session, byte[] payload, boolean isNext) {
             SessionProposal proposal;
             try {
-                proposal = session.tryNewProposal(payload, isNext);
+                proposal = session.tryNewProposal(payload, isNext, isOrdered);
             } catch (FlotillaException.SessionExpired e) {
                 return null; // another caller has just found the session expired
             }
             if (proposal != null) {
                 proposal.reserveForUnknownOutcome(reservedNs);
                 proposal.setUsesReserve(usesReserve);
+                session.onUsed(startNs);
                 current = proposal;
             }
             return proposal;
@@ -248,7 +273,7 @@ public final class HostSessions implements ManagedSessions {
             } else if (failure instanceof FlotillaException.SessionExpired) {
                 boolean moves = !proposal.mayHaveRunEarlier();
                 if (moves) {
-                    submit(proposal.command(), requests.nowNs(), true);
+                    submit(proposal.command(), requests.nowNs(), proposal.sequence());
                 }
                 session.onReturned(proposal);
                 if (!moves) {

@@ -116,7 +116,7 @@ public final class RequestIntake implements RequestPort {
     }
 
     @Override
-    public void offer(RoutedRequest<?> request) {
+    public @Nullable FlotillaException tryOffer(RoutedRequest<?> request) {
         FlotillaException refusal = refusal(request.timeoutNs());
         if (refusal == null
                 && request instanceof Proposal proposal
@@ -126,13 +126,12 @@ public final class RequestIntake implements RequestPort {
         }
         refusal = refusal != null ? refusal : acquirePermit(request);
         if (refusal != null) {
-            request.reject(refusal);
-            return;
+            return refusal;
         }
         if (request instanceof Proposal proposal) {
             proposal.setSubmittedNs(Objects.requireNonNull(proposal.permit()).submissionNs(metrics()));
         }
-        enqueue(request);
+        return engine.workers().of(request.groupId()).offer(request) ? null : Inbox.queueFullError();
     }
 
     /** Acquires the request's memory permit. Returns null on success, and otherwise the error. */
@@ -211,7 +210,7 @@ public final class RequestIntake implements RequestPort {
                         || handle.status().isQuarantined());
     }
 
-    @Override
+    /** Whether the group has a replica here that knows no leader. */
     public boolean isLeaderless(long groupId) {
         ReplicaHandle handle = replicas.member(groupId);
         return handle != null && handle.leader().replicaId() == 0;

@@ -13,7 +13,16 @@ import org.jspecify.annotations.Nullable;
 /** Takes requests to the leaders of their groups, for a host or a client. Retries and sessions use it. Thread safe. */
 public interface RequestPort {
     /** Gives a request its memory permit and queues it, or fails it. */
-    void offer(RoutedRequest<?> request);
+    default void offer(RoutedRequest<?> request) {
+        FlotillaException refusal = tryOffer(request);
+        if (refusal != null) {
+            request.reject(refusal);
+        }
+    }
+
+    /** As {@link #offer}, but runs no callback: it returns the error with which to reject the request, or null. */
+    @Nullable
+    FlotillaException tryOffer(RoutedRequest<?> request);
 
     /** Calls {@code then} after {@code delayNs}. On overload or after a close, calls it with an error instead. */
     void delay(long groupId, long delayNs, CallerFuture.Observer<@Nullable Void> then);
@@ -24,11 +33,6 @@ public interface RequestPort {
 
     /** False after a local failure that makes a retry pointless. */
     boolean canRoute(long groupId);
-
-    /** Whether the group has a replica here that knows no leader. */
-    default boolean isLeaderless(long groupId) {
-        return false;
-    }
 
     /** The memory limit that proposals to this group count against. */
     MemoryLimit limitOf(long groupId);

@@ -36,6 +36,15 @@ public abstract class RetriedRequest<T extends @Nullable Object> extends RetryLo
         reservedNs = ns;
     }
 
+    final boolean hasReservedTime() {
+        return reservedNs > 0;
+    }
+
+    /** The outcome of the attempts that have failed. */
+    final Outcome outcome() {
+        return effect == Effect.POSSIBLE ? Outcome.UNKNOWN : Outcome.NOT_APPLIED;
+    }
+
     /** Whether an attempt before the latest one may have been applied. */
     final boolean mayHaveRunEarlier() {
         return mayHaveRunEarlier;
@@ -47,7 +56,16 @@ public abstract class RetriedRequest<T extends @Nullable Object> extends RetryLo
         RoutedRequest<T> attempt = newAttempt(timeoutNs);
         attempt.setSpareNs(spareNs(timeoutNs, nowNs));
         attempt.observe(this);
+        offer(attempt);
+    }
+
+    void offer(RoutedRequest<T> attempt) {
         requests.offer(attempt);
+    }
+
+    /** Whether a failure that is transient by its type would only occur again. */
+    protected boolean isHopeless(FlotillaException failure) {
+        return false;
     }
 
     @Override
@@ -55,7 +73,9 @@ public abstract class RetriedRequest<T extends @Nullable Object> extends RetryLo
         if (effect == Effect.NONE_YET && failure.outcome() != Outcome.NOT_APPLIED) {
             effect = Effect.POSSIBLE;
         }
-        return isTransient(failure) && (effect == Effect.POSSIBLE || remainingNs() > reservedNs);
+        return isTransient(failure)
+                && !isHopeless(failure)
+                && (effect == Effect.POSSIBLE || remainingNs() > reservedNs);
     }
 
     private boolean isTransient(FlotillaException failure) {
@@ -71,7 +91,7 @@ public abstract class RetriedRequest<T extends @Nullable Object> extends RetryLo
     /** Has an outcome that covers all attempts, not only the last. */
     @Override
     protected final FlotillaException finalError(FlotillaException last) {
-        Outcome outcome = effect == Effect.POSSIBLE ? Outcome.UNKNOWN : Outcome.NOT_APPLIED;
+        Outcome outcome = outcome();
         String message = String.valueOf(last.getMessage());
         FlotillaException failure;
         if (last.outcome() == outcome || last.outcome() == Outcome.APPLIED) {

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class RetryLoop<T extends @Nullable Object> extends CallerFuture<T>
         implements CallerFuture.Observer<T> {
-    private static final long PAUSE_NS = 10_000_000L;
+    static final long PAUSE_NS = 10_000_000L;
 
     protected final RequestPort requests;
     protected final long groupId;
@@ -57,6 +57,12 @@ public abstract class RetryLoop<T extends @Nullable Object> extends CallerFuture
     /** Called once after the last attempt, before the caller is answered. {@code failure} is null on success. */
     void beforeAnswer(@Nullable Throwable failure) {}
 
+    /** Called first when an attempt has succeeded. Returns the error that the caller gets instead; null for none. */
+    @Nullable
+    FlotillaException checkResult(@Nullable T result) {
+        return null;
+    }
+
     /** Starts the first attempt, and returns this future. */
     public final CompletableFuture<T> start(long timeoutNs) {
         return start(timeoutNs, requests.nowNs());
@@ -76,6 +82,10 @@ public abstract class RetryLoop<T extends @Nullable Object> extends CallerFuture
         return deadlineNs - nowNs - timeoutNs;
     }
 
+    final long deadlineNs() {
+        return deadlineNs;
+    }
+
     protected final long remainingNs() {
         return deadlineNs - requests.nowNs();
     }
@@ -83,8 +93,13 @@ public abstract class RetryLoop<T extends @Nullable Object> extends CallerFuture
     @Override
     public final void onDone(@Nullable T result, @Nullable Throwable cause) {
         if (cause == null) {
-            beforeAnswer(null);
-            complete(result);
+            FlotillaException objection = checkResult(result);
+            if (objection != null) {
+                giveUp(objection);
+            } else {
+                beforeAnswer(null);
+                complete(result);
+            }
             return;
         }
         FlotillaException failure = Futures.toFlotillaException(cause);
@@ -96,6 +111,11 @@ public abstract class RetryLoop<T extends @Nullable Object> extends CallerFuture
         if (failure instanceof FlotillaException.DeadlineExceeded) {
             attemptNs = Math.min(2 * attemptNs, Limits.MAX_TIMEOUT.toNanos());
         }
+        pause(failure, pauseNs);
+    }
+
+    /** Waits, and then calls {@link #attemptAgain} or {@link #giveUp}. */
+    void pause(FlotillaException failure, long pauseNs) {
         boolean isLast = isLastFailure(failure);
         requests.delay(groupId, isLast ? Math.max(pauseNs, remainingNs()) : pauseNs, (nothing, refusal) -> {
             long nowNs = requests.nowNs();
@@ -104,9 +124,13 @@ public abstract class RetryLoop<T extends @Nullable Object> extends CallerFuture
             } else if (isLast || deadlineNs - nowNs <= 0) {
                 giveUp(failure);
             } else {
-                attempt(Math.min(attemptNs, deadlineNs - nowNs), nowNs);
+                attemptAgain(nowNs);
             }
         });
+    }
+
+    final void attemptAgain(long nowNs) {
+        attempt(Math.min(attemptNs, deadlineNs - nowNs), nowNs);
     }
 
     /** Ends the loop without another attempt. */

@@ -20,8 +20,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One shared session per group, opened on first use. Callers wait in one queue per group while the session opens or its
- * window is full, each until its own deadline. Thread safe; no future is completed under a lock.
+ * One shared session per group, opened on first use. Callers wait in one queue per group while the session opens, its
+ * window is full or it repeats commands, each until its own deadline. Thread safe; no future is completed under a lock.
  */
 final class SessionPool {
     /** An attempt to open a session may time out this long before its deadline. */
@@ -37,8 +37,11 @@ final class SessionPool {
     /** The memory of a waiter's own objects. It exceeds that of its proposal, which therefore fits in its place. */
     private static final long WAITER_BYTES = 256;
 
+    /** The turn of a call that has not had one yet. */
+    static final long NO_TURN = Long.MAX_VALUE;
+
     private static final Comparator<Waiter> ARRIVAL =
-            Comparator.<Waiter, Boolean>comparing(waiter -> !waiter.hadTurn).thenComparingLong(waiter -> waiter.number);
+            Comparator.<Waiter>comparingLong(waiter -> waiter.turn).thenComparingLong(waiter -> waiter.number);
 
     /** A call that needs a session. Exactly one of the methods is called, once. */
     interface User {
@@ -71,7 +74,7 @@ final class SessionPool {
         final Timeout timeout;
         final MemoryLimit limit;
         final long bytes;
-        boolean hadTurn;
+        long turn;
         long number;
         long dueNs;
 
@@ -89,8 +92,6 @@ final class SessionPool {
     private static final class Queue {
         final long groupId;
         final Set<Waiter> waiters = new TreeSet<>(ARRIVAL);
-        /** Whether the opening of the session waits for its turn, so that the group is not to blame. */
-        volatile boolean awaitsTurn;
         /** Whether the session is being opened, or a waiter is using it. */
         boolean busy;
         /** When a waiter last got the session; null if none has. */
@@ -103,7 +104,10 @@ final class SessionPool {
     }
 
     private final RequestPort requests;
-    private final PacedOpenings openings;
+    private final SessionOpener opener;
+    /** See {@link io.flotilla.codec.SessionEntry#newToken}. */
+    private final boolean isManaged;
+
     private final Alarm alarm;
     private final Map<Long, ClientSession> sessions = new ConcurrentHashMap<>();
 
@@ -113,9 +117,10 @@ final class SessionPool {
             Comparator.<Waiter>comparingLong(waiter -> waiter.dueNs).thenComparingLong(waiter -> waiter.number));
     private long lastNumber;
 
-    SessionPool(RequestPort requests, PacedOpenings openings) {
+    SessionPool(RequestPort requests, SessionOpener opener, boolean isManaged) {
         this.requests = requests;
-        this.openings = openings;
+        this.opener = opener;
+        this.isManaged = isManaged;
         this.alarm = new Alarm(requests, this::onAlarm);
     }
 
@@ -154,7 +159,7 @@ final class SessionPool {
             return CompletableFuture.completedFuture(open);
         }
         CompletableFuture<ClientSession> result = new CallerFuture<>();
-        await(groupId, payloadBytes, new Timeout(nowNs, deadlineNs, 0), false, new User() {
+        await(groupId, payloadBytes, new Timeout(nowNs, deadlineNs, 0), NO_TURN, new User() {
             @Override
             public Runnable use(ClientSession session) {
                 return () -> result.complete(session);
@@ -171,12 +176,13 @@ final class SessionPool {
     /**
      * Queues a call behind the group's earlier ones. {@code payloadBytes} is as for {@link #get}.
      *
-     * @param hadTurn whether the call returns from a session that has expired, and so is older than those that wait
+     * @param turn the sequence number of a call that returns from a session that has expired, and so is older than
+     *     those that wait; otherwise {@link #NO_TURN}
      */
-    void await(long groupId, int payloadBytes, Timeout timeout, boolean hadTurn, User user) {
+    void await(long groupId, int payloadBytes, Timeout timeout, long turn, User user) {
         MemoryLimit limit = requests.limitOf(groupId);
         Waiter waiter = new Waiter(groupId, user, timeout, limit, payloadBytes + WAITER_BYTES);
-        waiter.hadTurn = hadTurn;
+        waiter.turn = turn;
         long dueNs = waiter.dueNs;
         FlotillaException refusal = requests.refusal(dueNs - requests.nowNs());
         if (refusal != null) {
@@ -184,7 +190,7 @@ final class SessionPool {
             return;
         }
         long bytes = waiter.bytes + OPENING_BYTES;
-        if (!(hadTurn ? limit.tryOverdraw(bytes) : limit.tryAcquire(bytes))) {
+        if (!(turn != NO_TURN ? limit.tryOverdraw(bytes) : limit.tryAcquire(bytes))) {
             user.fail(new FlotillaException.Busy("the proposals that wait for a session of group " + groupId
                     + " have reached the memory limit; back off"));
             return;
@@ -290,10 +296,8 @@ final class SessionPool {
     private void open(Queue queue, long wantedDeadlineNs) {
         long nowNs = requests.nowNs();
         long timeoutNs = Math.max(MIN_OPEN_NS, wantedDeadlineNs - nowNs);
-        queue.awaitsTurn = true;
-        var unused = openings.open(queue.groupId, Duration.ofNanos(timeoutNs), () -> queue.awaitsTurn = false)
+        var unused = opener.openSession(queue.groupId, isManaged, Duration.ofNanos(timeoutNs))
                 .whenComplete((opened, cause) -> {
-                    queue.awaitsTurn = false;
                     boolean failed = cause != null && nowNs + timeoutNs - requests.nowNs() > EARLY_NS;
                     List<Waiter> waiters = failed ? takeAll(queue) : List.of();
                     endStep(queue, (ClientSession) opened);
@@ -365,9 +369,6 @@ final class SessionPool {
     /** Removes the oldest waiter, if the group is stalled and holds more than its share of the memory. */
     private synchronized @Nullable Waiter takeIfStalled(Queue queue) {
         Waiter first = queue.waiters.isEmpty() ? null : queue.waiters.iterator().next();
-        if (first != null && queue.awaitsTurn) {
-            first.limit.onProgress(); // restarts the time after which the group counts as stalled
-        }
         if (first == null || !first.limit.shouldShed()) {
             return null;
         }
@@ -376,14 +377,14 @@ final class SessionPool {
     }
 
     FlotillaException timeoutError(long groupId) {
-        return new FlotillaException.DeadlineExceeded(
-                Outcome.NOT_APPLIED,
-                find(groupId) == null
-                        ? "group " + groupId + " did not open a session before the deadline; "
-                                + requests.timeoutRemedy(groupId) + openings.describeQueue()
-                        : "a proposal for group " + groupId + " waited too long for its deadline, behind "
-                                + Limits.SESSION_WINDOW + " earlier ones; propose less, or "
-                                + requests.timeoutRemedy(groupId));
+        ClientSession session = find(groupId);
+        String problem = session == null
+                ? "group " + groupId + " did not open a session before the deadline; "
+                : "a proposal for group " + groupId + " waited too long for its deadline, behind "
+                        + (session.holdsCommands()
+                                ? "commands that must be repeated; "
+                                : Limits.SESSION_WINDOW + " earlier ones; propose less, or ");
+        return new FlotillaException.DeadlineExceeded(Outcome.NOT_APPLIED, problem + requests.timeoutRemedy(groupId));
     }
 
     /**

@@ -1,14 +1,17 @@
 package io.flotilla.host.calls;
 
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
-import io.flotilla.Routing;
 import io.flotilla.codec.SessionEntry;
 import io.flotilla.engine.flow.Timings;
-import io.flotilla.model.EntryKind;
-import io.flotilla.request.Proposal;
+import io.flotilla.request.SessionAttempt;
 import java.util.Arrays;
 
-/** Proposes a session entry until it is applied. The group deduplicates repeated entries. */
+/**
+ * Proposes a session entry until it is applied. The group deduplicates repeated entries. An attempt has the whole
+ * timeout, because a repetition would only queue behind a slow entry. The router ends the attempt if it is lost.
+ */
 public class SessionProposal extends RetriedRequest<ProposalResult> {
     private final byte[] entry;
     private boolean usesReserve;
@@ -20,13 +23,12 @@ public class SessionProposal extends RetriedRequest<ProposalResult> {
     }
 
     @Override
-    protected final Proposal newAttempt(long timeoutNs) {
-        Proposal attempt = new Proposal(groupId, EntryKind.SESSION, entry, timeoutNs, Routing.FORWARD, 0);
+    protected final SessionAttempt newAttempt(long timeoutNs) {
+        SessionAttempt attempt = new SessionAttempt(groupId, entry, timeoutNs, attempts > 0);
         attempt.setUsesReserve(usesReserve);
         if (attempts++ > 0 && isAwaited()) {
             attempt.allowOverdraft();
         }
-
         return attempt;
     }
 
@@ -43,15 +45,40 @@ public class SessionProposal extends RetriedRequest<ProposalResult> {
         return attempts > 1;
     }
 
-    /** See {@link Proposal#usesReserve}. Call it before the start. */
+    /** See {@link SessionAttempt#usesReserve}. Call it before the start. */
     final void setUsesReserve(boolean value) {
         usesReserve = value;
     }
 
-    /** A retry would send a large command again from its first byte. */
+    /** A caller that could send a small command elsewhere needs to learn early that it has found no leader. */
     @Override
     protected final boolean hasLongAttempts() {
+        return !hasReservedTime() || isLarge();
+    }
+
+    /** A leader has shed the entry, because it would miss its deadline. The pieces of a large one may be lost. */
+    @Override
+    protected final boolean isHopeless(FlotillaException failure) {
+        return failure instanceof FlotillaException.DeadlineExceeded
+                && failure.outcome() == Outcome.NOT_APPLIED
+                && !hasReservedTime()
+                && !isLarge();
+    }
+
+    private boolean isLarge() {
         return Timings.transferAllowanceNs(entry.length) > 0;
+    }
+
+    final long sequence() {
+        return SessionEntry.sequence(entry, 0);
+    }
+
+    /** The error for a command that is not repeated, because a later one has been applied. */
+    final FlotillaException passedError(FlotillaException last) {
+        return new FlotillaException.LeadershipLost(
+                outcome(),
+                "a later command of group " + groupId + " was applied, so this one was not sent again after: "
+                        + last.getMessage() + "; use sessions().propose for commands that need no order");
     }
 
     /** Returns a copy of the user's command. */

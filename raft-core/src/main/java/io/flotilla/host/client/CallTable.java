@@ -6,6 +6,7 @@ import io.flotilla.engine.runtime.TaskLoop;
 import io.flotilla.host.calls.HostService;
 import io.flotilla.request.HostCallRequest;
 import io.flotilla.request.MemoryLimit;
+import io.flotilla.request.SessionAttempt;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -76,6 +77,9 @@ final class CallTable {
     }
 
     void fail(RemoteCall call, FlotillaException cause) {
+        if (call.request instanceof SessionAttempt attempt) {
+            attempt.onFailed(cause);
+        }
         end(call, () -> call.request.completeExceptionally(cause));
     }
 

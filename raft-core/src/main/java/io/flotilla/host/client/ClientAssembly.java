@@ -9,6 +9,7 @@ import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
 import io.flotilla.client.Session;
 import io.flotilla.codec.GroupCall;
+import io.flotilla.codec.SessionEntry;
 import io.flotilla.config.ClientConfig;
 import io.flotilla.engine.runtime.JvmFlags;
 import io.flotilla.engine.runtime.SplitMixRandom;
@@ -155,10 +156,10 @@ public final class ClientAssembly {
         return sessions.openSession(groupId, timeout);
     }
 
-    private CompletableFuture<Session> proposeOpening(long groupId, Duration timeout) {
+    private CompletableFuture<Session> proposeOpening(long groupId, boolean isManaged, Duration timeout) {
         long token;
         synchronized (tokens) {
-            token = tokens.nextLong();
+            token = SessionEntry.newToken(tokens.nextLong(), isManaged);
         }
         return SessionOpener.open(requests, groupId, token, Request.timeoutNs(timeout));
     }

@@ -50,12 +50,20 @@ final class ClientIntake implements RequestPort {
     }
 
     @Override
-    public void offer(RoutedRequest<?> request) {
+    public @Nullable FlotillaException tryOffer(RoutedRequest<?> request) {
         boolean forHost = request instanceof HostCallRequest;
-        offer(new RemoteCall(request, forHost ? RemoteCall.Kind.HOST : RemoteCall.Kind.GROUP, request.groupId()));
+        return tryOffer(
+                new RemoteCall(request, forHost ? RemoteCall.Kind.HOST : RemoteCall.Kind.GROUP, request.groupId()));
     }
 
     void offer(RemoteCall call) {
+        FlotillaException refusal = tryOffer(call);
+        if (refusal != null) {
+            call.request.reject(refusal);
+        }
+    }
+
+    private @Nullable FlotillaException tryOffer(RemoteCall call) {
         RoutedRequest<?> request = call.request;
         FlotillaException refusal = refusal(request.timeoutNs());
         if (refusal == null
@@ -69,15 +77,16 @@ final class ClientIntake implements RequestPort {
             refusal = busyError(call.groupId, request.weight());
         }
         if (refusal != null) {
-            request.reject(refusal);
-            return;
+            return refusal;
         }
         submitted.add(call);
         if (closed != null) {
-            failSubmitted();
-        } else if (!scheduled.get() && !scheduled.getAndSet(true)) {
+            return submitted.remove(call) ? refusal(1) : null; // otherwise the closing thread has failed it
+        }
+        if (!scheduled.get() && !scheduled.getAndSet(true)) {
             client.loop.execute(drain);
         }
+        return null;
     }
 
     @Override

@@ -18,8 +18,10 @@ import io.flotilla.host.calls.RetryRules;
 import io.flotilla.request.HostCallRequest;
 import io.flotilla.request.MemoryLimit;
 import io.flotilla.request.RequestMemory;
+import io.flotilla.request.SessionAttempt;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -184,6 +186,9 @@ final class ClientRouter implements ServerConnection.Events {
         if (route != null && outcome == Outcome.NOT_APPLIED) {
             routes.retry(route, call, cause);
         } else {
+            if (route != null && call.request instanceof SessionAttempt) {
+                routes.refresh(route); // the repetition needs the next leader
+            }
             calls.fail(call, cause);
         }
     }
@@ -300,7 +305,7 @@ final class ClientRouter implements ServerConnection.Events {
         scheduleTick(busy ? BUSY_TICK_MS : IDLE_TICK_MS);
     }
 
-    /** Moves calls away from a suspect server. A proposal stays until another server leads its group. */
+    /** Moves calls away from a suspect server. A raw proposal stays until another server leads its group. */
     private void avoid(ServerConnection suspect) {
         for (RemoteCall call : suspect.calls()) {
             Route route = call.route;
@@ -310,7 +315,9 @@ final class ClientRouter implements ServerConnection.Events {
             boolean replaced = call.generation != route.generation
                     && route.leader != null
                     && !route.leader.equals(suspect.hostId());
-            if (replaced || ClientErrors.outcomeSoFar(call) == Outcome.NOT_APPLIED) {
+            if (replaced
+                    || call.request instanceof SessionAttempt
+                    || ClientErrors.outcomeSoFar(call) == Outcome.NOT_APPLIED) {
                 abandon(call, "host " + suspect.hostId() + " fell silent before it answered");
             } else {
                 routes.refresh(route);
@@ -326,6 +333,9 @@ final class ClientRouter implements ServerConnection.Events {
     private void watchLateReads(ServerConnection connection) {
         boolean looksUp = connection.agePeriod(BUSY_TICK_MS * 1_000_000);
         Map<Route, List<RemoteCall>> checked = new LinkedHashMap<>();
+        if (looksUp) {
+            watchLateCommands(connection);
+        }
         for (RemoteCall read : connection.lateReads()) {
             Route route = Objects.requireNonNull(read.route);
             read.unansweredLookups += looksUp ? 1 : 0;
@@ -344,6 +354,24 @@ final class ClientRouter implements ServerConnection.Events {
                     leader -> reads.forEach(read -> read.unansweredLookups = 0),
                     cause -> {});
         });
+    }
+
+    /** Likewise for session entries. Those of one group move together, so that none passes another. */
+    private void watchLateCommands(ServerConnection connection) {
+        Set<Route> moved = new LinkedHashSet<>();
+        for (RemoteCall late : connection.lateCommands()) {
+            Route route = Objects.requireNonNull(late.route);
+            if (route.lastLeader.equals(late.leader)) {
+                routes.refresh(route);
+            } else {
+                moved.add(route);
+            }
+        }
+        for (RemoteCall call : moved.isEmpty() ? List.<RemoteCall>of() : connection.calls()) {
+            if (call.request instanceof SessionAttempt && moved.contains(call.route)) {
+                abandon(call, "group " + call.groupId + " got another leader before the command was answered");
+            }
+        }
     }
 
     /** Fails the waiting calls of groups without progress, while those hold more than their share of the memory. */

@@ -4,6 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.host.calls.ClientServices;
 import io.flotilla.host.calls.ClientServices.Server;
 import io.flotilla.host.calls.RetryRules;
+import io.flotilla.request.SessionAttempt;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -86,8 +87,13 @@ final class LeaderRoutes {
     /** Lets a call wait for the next leader. It has had no effect. */
     void retry(Route route, RemoteCall call, FlotillaException cause) {
         forgetLeader(route, call);
-        calls.detach(call);
         route.problem = cause;
+        if (call.request instanceof SessionAttempt attempt && attempt.isOrdered()) {
+            refresh(route);
+            calls.fail(call, cause); // its session repeats it, together with the commands around it
+            return;
+        }
+        calls.detach(call);
         hold(route, call);
     }
 
@@ -222,6 +228,10 @@ final class LeaderRoutes {
     }
 
     private void send(Route route, RemoteCall call, ServerConnection server, long nowNs) {
+        if (call.request instanceof SessionAttempt attempt && !attempt.tryLeaveFor(server.hostId())) {
+            calls.fail(call, SessionAttempt.outOfTurn());
+            return;
+        }
         call.generation = route.generation;
         call.leader = route.lastLeader;
         call.unansweredLookups = 0;

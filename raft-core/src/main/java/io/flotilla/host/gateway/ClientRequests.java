@@ -195,7 +195,8 @@ final class ClientRequests {
         host.requests().metrics().countWhenDone(HostMetrics.Operation.PROPOSAL, proposal);
         long requestId = request.requestId();
         replyWhenDone(proposal, reply, result -> response(requestId, result));
-        if (operation != SessionEntry.OPEN) {
+        // Another host may lead with release 0.12, which does not record the feature by itself.
+        if (operation != SessionEntry.OPEN || ClientProtocol.isLeaderOnly(request)) {
             host.requests().offer(proposal);
             return;
         }

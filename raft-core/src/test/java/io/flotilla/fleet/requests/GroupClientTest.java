@@ -9,6 +9,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.GroupClient;
 import io.flotilla.GroupCodec;
 import io.flotilla.Outcome;
+import io.flotilla.Routing;
 import io.flotilla.TypedStateMachine;
 import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
@@ -169,7 +170,8 @@ class GroupClientTest {
         assertNotApplied(swapped.read(5L, TIMEOUT), FlotillaException.LookupFailed.class);
         assertNotApplied(fleet.host(1).read(1, "not bytes", TIMEOUT), FlotillaException.LookupFailed.class);
         assertThat(fleet.await(client(1).read("", TIMEOUT))).isEqualTo("0");
-        fleet.assertFails(swapped.propose("x", TIMEOUT), FlotillaException.Unavailable.class, Outcome.UNKNOWN);
+        fleet.assertFails(
+                swapped.propose("x", TIMEOUT, Routing.FORWARD), FlotillaException.Unavailable.class, Outcome.UNKNOWN);
     }
 
     private void assertNotApplied(CompletableFuture<?> future, Class<? extends FlotillaException> type) {

@@ -152,7 +152,6 @@ public final class Benchmark {
                 .put("apply_with_step", options.applyWithStep)
                 .put("event_loop", options.eventLoop)
                 .put("machine", options.machine)
-                .put("sessions", options.sessions)
                 .put("metrics", options.metrics)
                 .put("tls", options.tls)
                 .put(

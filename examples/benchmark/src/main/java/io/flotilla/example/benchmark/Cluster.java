@@ -4,7 +4,6 @@ import io.flotilla.ClientAccess;
 import io.flotilla.LeaderInfo;
 import io.flotilla.NodeHost;
 import io.flotilla.ProposalResult;
-import io.flotilla.client.Session;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.Limits;
@@ -41,8 +40,6 @@ final class Cluster implements Target, AutoCloseable {
     private final Map<Long, CountingMachine> machines = new ConcurrentHashMap<>();
 
     private final @Nullable ScrapedMetrics metrics;
-    /** Sessions by group; empty for plain writes. Set before the load starts, like {@link #leaseReads}. */
-    private final List<Session> sessions = new ArrayList<>();
 
     private boolean leaseReads;
     private boolean placement;
@@ -126,16 +123,10 @@ final class Cluster implements Target, AutoCloseable {
         started.forEach(CompletableFuture::join);
     }
 
-    /**
-     * Opens sessions on the leaders' hosts, or sets leases or compression, if requested. Call once leaders are spread.
-     * Blocks.
-     */
+    /** Sets leases or compression, if requested. Call once leaders are spread. Blocks. */
     void enableFeatures(Options options) {
         for (int group = 0; group < options.groups; group++) {
             NodeHost host = hosts.get(Math.max(0, leader(group)));
-            if (options.sessions) {
-                sessions.add(host.openSession(groupId(group), TIMEOUT).join());
-            }
             if (options.compression != Compression.NONE) {
                 host.groups()
                         .setCompression(groupId(group), options.compression, TIMEOUT)
@@ -185,9 +176,7 @@ final class Cluster implements Target, AutoCloseable {
 
     @Override
     public CompletableFuture<ProposalResult> propose(int group, int replica, byte[] payload) {
-        return sessions.isEmpty()
-                ? hosts.get(replica).propose(groupId(group), payload, TIMEOUT)
-                : sessions.get(group).propose(payload, TIMEOUT);
+        return hosts.get(replica).propose(groupId(group), payload, TIMEOUT);
     }
 
     @Override

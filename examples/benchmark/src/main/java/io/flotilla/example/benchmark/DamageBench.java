@@ -34,7 +34,7 @@ public final class DamageBench {
     @Option(names = "--rows", description = "Rows of 1 KB in each group.")
     private int rows = 100;
 
-    @Option(names = "--writes", description = "Session writes a second to random groups; 0 for none.")
+    @Option(names = "--writes", description = "Writes a second to random groups; 0 for none.")
     private int writesPerSecond = 200;
 
     @Option(names = "--dir", description = "Data directory; emptied before the run. The hosts' logs stay in it.")
@@ -75,7 +75,7 @@ public final class DamageBench {
             List<String> seeds = HOSTS.stream().map(hosts::address).toList();
             try (ClusterClient client = ClusterClient.open(ClientConfig.builder(Cluster.DEPLOYMENT, seeds, Wiring.tcp())
                             .build());
-                    SteadyWrites writes = new SteadyWrites(client.sessions(), writesPerSecond)) {
+                    SteadyWrites writes = new SteadyWrites(client, writesPerSecond)) {
                 writes.writeTo(1, groups);
                 long failedReads = 0;
                 for (int host : HOSTS) {

@@ -43,7 +43,7 @@ public final class OperationsBench {
     @Option(names = "--groups", description = "Groups, each with three replicas.")
     private int groups = 10_000;
 
-    @Option(names = "--writes", description = "Session writes a second to random groups; 0 for none.")
+    @Option(names = "--writes", description = "Writes a second to random groups; 0 for none.")
     private int writesPerSecond = 200;
 
     @Option(names = "--dir", description = "Data directory; emptied before the run. The hosts' logs stay in it.")
@@ -87,7 +87,7 @@ public final class OperationsBench {
             List<String> seeds = List.of(hosts.address(1), hosts.address(2), hosts.address(3));
             try (ClusterClient client = ClusterClient.open(ClientConfig.builder(Cluster.DEPLOYMENT, seeds, Wiring.tcp())
                             .build());
-                    SteadyWrites writes = new SteadyWrites(client.sessions(), options.writesPerSecond)) {
+                    SteadyWrites writes = new SteadyWrites(client, options.writesPerSecond)) {
                 new Run(options, hosts, client, writes).all();
             }
         }
@@ -130,8 +130,8 @@ public final class OperationsBench {
             measure("first-write", () -> hosts.loop(1, "first-write"));
             measure(
                     "first-write-of-client",
-                    () -> Failures.of(OperationsHost.loop(
-                            1, groups, group -> client.sessions().propose(group, new byte[16], TIMEOUT))));
+                    () -> Failures.of(
+                            OperationsHost.loop(1, groups, group -> client.propose(group, new byte[16], TIMEOUT))));
             writeTo(1, groups);
             measure("transfer", () -> electing(groups, 1, "transfer"));
             measure("snapshot", () -> hosts.loop(1, "snapshot"));

@@ -187,10 +187,9 @@ public final class OperationsHost {
         Groups groups = host.groups();
         return switch (words.get(0)) {
             case "create" -> group -> groups.create(group, FIRST_HOSTS, TIMEOUT);
-            case "first-write" -> group -> host.sessions().propose(group, new byte[16], TIMEOUT);
+            case "first-write" -> group -> host.propose(group, new byte[16], TIMEOUT);
             case "fill" ->
-                group -> host.sessions()
-                        .propose(group, RowMachine.fill(Integer.parseInt(words.get(1)), ROW_BYTES), TIMEOUT);
+                group -> host.propose(group, RowMachine.fill(Integer.parseInt(words.get(1)), ROW_BYTES), TIMEOUT);
             case "destroy-most" ->
                 group -> group % 10 == 0 ? CompletableFuture.completedFuture(null) : groups.destroy(group, TIMEOUT);
             case "transfer" ->

@@ -90,14 +90,6 @@ final class Options {
     boolean eventLoop = true;
 
     @Option(
-            names = "--sessions",
-            arity = "1",
-            paramLabel = "BOOL",
-            showDefaultValue = ALWAYS,
-            description = "Write through one client session per group.")
-    boolean sessions;
-
-    @Option(
             names = "--metrics",
             arity = "1",
             paramLabel = "BOOL",
@@ -157,12 +149,6 @@ final class Options {
         requireWithin("--apply-workers", applyWorkers, 1, 256);
         require(zipf() || distribution.equals("uniform"), "--distribution must be uniform or zipf");
         require(List.of("disk", "rocksdb", "memory").contains(machine), "--machine must be disk, rocksdb or memory");
-        require(
-                !sessions || workload == Workload.WRITE,
-                "--sessions=true needs the write workload, not " + workload.label());
-        require(
-                !sessions || window <= Limits.SESSION_WINDOW,
-                "--sessions=true needs a --window of at most " + Limits.SESSION_WINDOW + ", not " + window);
         require(rate == 0 || workload != Workload.IDLE, "--rate needs the write or read workload, not idle");
         require(content == Content.ZEROS || rate == 0, "--content needs a closed loop; omit --rate");
         require(

@@ -8,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
 /** Writes to a cluster over TCP: from a client, or from its fourth host, which has no replicas. */
-record RemoteCaller(Cluster cluster, GroupCaller caller, boolean sessions) implements Target, AutoCloseable {
+record RemoteCaller(Cluster cluster, GroupCaller caller) implements Target, AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     static RemoteCaller of(Cluster cluster, Options options) {
@@ -20,7 +20,7 @@ record RemoteCaller(Cluster cluster, GroupCaller caller, boolean sessions) imple
                                 .mapToObj(host -> cluster.host(host).localAddress())
                                 .toList(),
                         Wiring.tcp());
-        return new RemoteCaller(cluster, caller, options.sessions);
+        return new RemoteCaller(cluster, caller);
     }
 
     @Override
@@ -30,9 +30,7 @@ record RemoteCaller(Cluster cluster, GroupCaller caller, boolean sessions) imple
 
     @Override
     public CompletableFuture<?> propose(int group, int replica, byte[] payload) {
-        return sessions
-                ? caller.sessions().propose(Cluster.groupId(group), payload, TIMEOUT)
-                : caller.propose(Cluster.groupId(group), payload, TIMEOUT);
+        return caller.propose(Cluster.groupId(group), payload, TIMEOUT);
     }
 
     @Override

@@ -41,7 +41,7 @@ public final class ServiceClients {
     /** All clients write at once, each in its own session. Throws if one fails. */
     static void writeOnce(List<ClusterClient> clients) {
         clients.stream()
-                .map(client -> client.sessions().propose(1, COMMAND, TIMEOUT))
+                .map(client -> client.propose(1, COMMAND, TIMEOUT))
                 .toList()
                 .forEach(CompletableFuture::join);
     }
@@ -53,7 +53,7 @@ public final class ServiceClients {
         try (ClusterClient client = ServiceCluster.connect(settings)) {
             List<CompletableFuture<?>> window = new ArrayList<>();
             for (int i = 0; i < writes; i++) {
-                window.add(client.sessions().propose(1, COMMAND, TIMEOUT));
+                window.add(client.propose(1, COMMAND, TIMEOUT));
                 if (window.size() == WINDOW) {
                     window.remove(0).join();
                 }

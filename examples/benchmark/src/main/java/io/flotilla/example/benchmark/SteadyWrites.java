@@ -1,6 +1,6 @@
 package io.flotilla.example.benchmark;
 
-import io.flotilla.client.ManagedSessions;
+import io.flotilla.GroupCaller;
 import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -12,21 +12,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 
-/** Session writes to random groups at a fixed rate, whether or not earlier ones have ended. Thread safe. */
+/** Writes to random groups at a fixed rate, whether or not earlier ones have ended. Thread safe. */
 final class SteadyWrites implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private record Range(long first, int count) {}
 
-    private final ManagedSessions sessions;
+    private final GroupCaller caller;
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
     private final Latencies latencies = new Latencies();
     private final Queue<CompletableFuture<?>> writes = new ConcurrentLinkedQueue<>();
     private volatile Range groups = new Range(0, 0);
 
     /** @param perSecond 0 for no writes */
-    SteadyWrites(ManagedSessions sessions, int perSecond) {
-        this.sessions = sessions;
+    SteadyWrites(GroupCaller caller, int perSecond) {
+        this.caller = caller;
         if (perSecond > 0) {
             var unused = timer.scheduleAtFixedRate(this::write, 0, 1_000_000 / perSecond, TimeUnit.MICROSECONDS);
         }
@@ -56,7 +56,7 @@ final class SteadyWrites implements AutoCloseable {
         if (range.count > 0) {
             long startNs = System.nanoTime();
             long group = range.first + ThreadLocalRandom.current().nextInt(range.count);
-            writes.add(sessions.propose(group, new byte[16], TIMEOUT)
+            writes.add(caller.propose(group, new byte[16], TIMEOUT)
                     .whenComplete((result, failure) -> latencies.record(System.nanoTime() - startNs)));
         }
     }

@@ -41,7 +41,7 @@ final class ClusterTest {
 
     @Test
     void sessionWritesReachTheLogAndTheMetrics(@TempDir Path directory) throws InterruptedException {
-        RunLine run = measure(Workload.WRITE, directory, "--sessions=true", "--metrics=true", "--machine=memory");
+        RunLine run = measure(Workload.WRITE, directory, "--metrics=true", "--machine=memory");
         assertThat(run.json()).contains("\"errors\":0,", "\"last_entry\":\"SESSION_COMMAND\"");
         assertThat(run.number("metered").orElseThrow())
                 .isPositive()
@@ -77,7 +77,7 @@ final class ClusterTest {
             assertThat(new LoadRun(options, cluster, cluster::fsyncs, cluster::quorumRounds).run(line))
                     .isTrue();
             line.put("metered", cluster.meteredRequests());
-            if (options.sessions) {
+            if (options.metrics) {
                 long last = cluster.host(0).info(1).appliedIndex();
                 line.put(
                         "last_entry",

@@ -33,12 +33,8 @@ final class OptionsTest {
 
     @Test
     void featuresThatTheWorkloadCannotUseAreRefused() {
-        assertThatThrownBy(() -> Options.parse(List.of("read", "--sessions=true")))
-                .hasMessageContaining("write workload");
         assertThatThrownBy(() -> Options.parse(List.of("write", "--lease=true")))
                 .hasMessageContaining("read workload");
-        assertThatThrownBy(() -> Options.parse(List.of("write", "--sessions=true", "--window=1025")))
-                .hasMessageContaining("at most 1024");
     }
 
     @Test

@@ -66,7 +66,7 @@ final class BackupRun {
             byte[] command = new byte[DOCUMENT_BYTES];
             random.nextBytes(command);
             ByteBuffer.wrap(command).put((name + "\n").getBytes(StandardCharsets.UTF_8));
-            window.add(client.sessions().propose(DocumentsClient.groupOf(name), command, Hosts.TIMEOUT));
+            window.add(client.propose(DocumentsClient.groupOf(name), command, Hosts.TIMEOUT));
             if (window.size() == OUTSTANDING) {
                 window.remove(0).join();
             }

@@ -113,7 +113,7 @@ final class ShardsRun {
                 .put((byte) '\n')
                 .put(random(SMALL_BYTES))
                 .array();
-        return client.sessions().propose(1 + number % DocumentsServer.GROUPS, command, TIMEOUT);
+        return client.propose(1 + number % DocumentsServer.GROUPS, command, TIMEOUT);
     }
 
     private double rate(IntFunction<CompletableFuture<?>> write) {

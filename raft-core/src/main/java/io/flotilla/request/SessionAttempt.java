@@ -1,0 +1,76 @@
+package io.flotilla.request;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.Routing;
+import io.flotilla.model.EntryKind;
+import org.jspecify.annotations.Nullable;
+
+/** One attempt of a session entry, on the host or client that repeats it. Owned by the thread that routes it. */
+public final class SessionAttempt extends Proposal {
+    private final boolean isRepetition;
+    /** Null unless the command keeps its order. */
+    private @Nullable CommandPath path;
+
+    private boolean hasLeft;
+
+    public SessionAttempt(long groupId, byte[] entry, long timeoutNs, boolean isRepetition) {
+        super(groupId, EntryKind.SESSION, entry, timeoutNs, Routing.FORWARD, 0);
+        this.isRepetition = isRepetition;
+    }
+
+    /** The error for a command that must wait for earlier ones. Its session sends it again in its turn. */
+    public static FlotillaException outOfTurn() {
+        return new FlotillaException.LeadershipLost(
+                Outcome.NOT_APPLIED, "earlier commands of the group have yet to reach its leader: nothing was sent");
+    }
+
+    public boolean isRepetition() {
+        return isRepetition;
+    }
+
+    public boolean isOrdered() {
+        return path != null;
+    }
+
+    /** Call this before the attempt is queued. */
+    public void setPath(CommandPath shared) {
+        path = shared;
+    }
+
+    /**
+     * Returns whether the command may go to that host now. If not, fail it with {@link #outOfTurn}.
+     *
+     * @param hostId empty for the local replica
+     */
+    public boolean tryLeaveFor(String hostId) {
+        hasLeft = path != null;
+        return path == null || path.tryTake(hostId);
+    }
+
+    /** Keeps later commands from following this one, because they could pass it. */
+    public void closePath() {
+        if (path != null) {
+            path.close();
+        }
+    }
+
+    /** The transport has refused this command together with those behind it, so they may wait in their order. */
+    public void onUnsent() {
+        hasLeft = false;
+    }
+
+    /** Whether later commands may have followed this one, so that only its session may send it again. */
+    public boolean hasLeft() {
+        return hasLeft;
+    }
+
+    /** Closes the path at once, because the session learns of the failure only later. */
+    public void onFailed(FlotillaException cause) {
+        boolean isShed = cause instanceof FlotillaException.Busy
+                || (cause instanceof FlotillaException.DeadlineExceeded && cause.outcome() == Outcome.NOT_APPLIED);
+        if (hasLeft && !isShed) { // overload must not also stop the commands behind it
+            closePath();
+        }
+    }
+}
