@@ -78,8 +78,10 @@ final class Clients {
         long dice = cluster.numbers.below(100);
         if (dice < 15 && usesSessions) {
             useSession(group, host, timeoutMs);
-        } else if (dice < 25 && usesSessions) {
+        } else if (dice < 20 && usesSessions) {
             useManagedSession(group, host, timeoutMs);
+        } else if (dice < 27 && usesSessions) {
+            writeInOrder(group, host, timeoutMs, cluster.numbers.pick(1, 2, 6));
         } else if (dice < 32 && !group.leaderships.recent().isEmpty()) {
             writeInTerm(group, cluster.pick(group.leaderships.recent()), timeoutMs);
         } else if (dice < 55) {
@@ -175,6 +177,31 @@ final class Clients {
                     cluster.reach(host instanceof FleetHost ? "managed proposal applied" : "client's session applied");
                 },
                 failure -> group.history.onFailed(commandId, failure));
+    }
+
+    /** Makes default proposals without waiting for their results, so that a fault can fall between two of them. */
+    private void writeInOrder(GroupModel group, Caller host, long timeoutMs, long count) {
+        long commandId = nextCommand++;
+        String caller = host + " in its process " + host.process();
+        calls.<ProposalResult>request(
+                host,
+                "default propose",
+                timeoutMs,
+                (node, timeout) -> node.propose(group.id, managedCommand(commandId), timeout),
+                result -> {
+                    group.history.onAcknowledged(commandId, result);
+                    group.history.requireCallOrder(caller, commandId);
+                    cluster.reach("default proposal applied");
+                },
+                failure -> {
+                    group.history.onFailed(commandId, failure);
+                    if (String.valueOf(failure.getMessage()).contains("a later command")) {
+                        cluster.reach("default proposal passed");
+                    }
+                });
+        if (count > 1) {
+            cluster.after(cluster.numbers.pick(0, 1, 20), () -> writeInOrder(group, host, timeoutMs, count - 1));
+        }
     }
 
     private byte[] command(long commandId) {

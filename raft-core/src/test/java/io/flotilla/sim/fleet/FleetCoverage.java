@@ -36,6 +36,7 @@ public final class FleetCoverage {
             "configure succeeded",
             "create succeeded",
             "createOnHosts succeeded",
+            "default proposal applied",
             "deleteReplica succeeded",
             "destroy succeeded",
             "disk filled",
@@ -78,7 +79,7 @@ public final class FleetCoverage {
             "step worker hung",
             "subscriber caught up",
             "subscriber got LogCompacted",
-            "subscriber got SESSION_COMMAND",
+            "subscriber got a session command",
             "time recorded",
             "timer fired",
             "writes lost in a repair"));

@@ -11,8 +11,11 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +35,8 @@ final class History {
     /** The commands that failed with {@link Outcome#NOT_APPLIED}. */
     private final Set<Long> refused = new HashSet<>();
 
+    /** By caller: the ids of its default proposals that have succeeded. */
+    private final Map<String, NavigableSet<Long>> succeededInOrder = new HashMap<>();
     /** The most by which group time may be ahead of virtual time, given the commands so far. */
     private long maxLeadMs;
 
@@ -115,6 +120,20 @@ final class History {
                 Arrays.equals(result.data(), ResultData.of(cluster.settings, commandId)),
                 Invariant.DETERMINISM,
                 () -> describe(commandId) + " has the wrong result data: " + result);
+    }
+
+    /** Called for a default proposal that has succeeded. Command ids rise with the calls. */
+    void requireCallOrder(String caller, long commandId) {
+        NavigableSet<Long> own = succeededInOrder.computeIfAbsent(caller, any -> new TreeSet<>());
+        own.add(commandId);
+        long count = Objects.requireNonNull(applied.get(commandId)).count();
+        for (Long other : Arrays.asList(own.lower(commandId), own.higher(commandId))) {
+            ChainState state = other == null ? null : applied.get(other);
+            cluster.require(
+                    other == null || state == null || (state.count() < count) == (other < commandId),
+                    Invariant.CALL_ORDER,
+                    () -> describe(commandId) + " and command " + other + " of " + caller + " have changed places");
+        }
     }
 
     void onFailed(long commandId, FlotillaException failure) {

@@ -135,7 +135,8 @@ final class Subscribers {
             Map.Entry<Long, Long> expected = group.history.commandFrom(nextIndex);
             require(found.equals(expected), "gets index=command " + found + ", not " + expected);
             cluster.commands.requireWhole(entry.command(), "subscriber");
-            cluster.reach("subscriber got " + entry.type());
+            require(entry.type() == LogEntry.Type.COMMAND, "gets an entry of type " + entry.type());
+            cluster.reach(entry.sessionId() == 0 ? "subscriber got a raw command" : "subscriber got a session command");
             demand--;
             received = true;
             nextIndex = entry.index() + 1;

@@ -45,6 +45,7 @@ public enum Invariant {
     FRESH_READS("a read sees everything that was committed or read before it began"),
     APPLIED_ONCE("a command that was proposed once is committed at most once"),
     ACKNOWLEDGED_STAYS("an acknowledged command is committed"),
+    CALL_ORDER("one caller's default proposals that succeed are applied in the order of their calls"),
     NO_PHANTOMS("a command that was rejected or never proposed is not committed"),
     CALLS_END("every call completes once, in time, with its own result"),
 

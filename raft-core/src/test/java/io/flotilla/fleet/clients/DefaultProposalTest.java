@@ -1,0 +1,222 @@
+package io.flotilla.fleet.clients;
+
+import static io.flotilla.fleet.Fleet.COMMAND;
+import static io.flotilla.fleet.Fleet.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.GroupCaller;
+import io.flotilla.LogEntry;
+import io.flotilla.Outcome;
+import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
+import io.flotilla.config.Limits;
+import io.flotilla.fleet.Fleet;
+import io.flotilla.sim.Stage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The default {@code propose} applies each command once and in order, and repeats it only after a fault. */
+class DefaultProposalTest {
+    enum Caller {
+        LEADER,
+        FOLLOWER,
+        HOST_WITHOUT_REPLICA,
+        CLIENT
+    }
+
+    private final Service service = new Service((host, config) -> config.maxMessageBytes(4 << 20));
+    private final Fleet fleet = service.fleet;
+    private final Stage stage = service.stage;
+    private final List<CompletableFuture<ProposalResult>> writes = new ArrayList<>();
+
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "LEADER")
+    void noCallFailsWhenTheLeaderCrashes(Caller kind) {
+        GroupCaller caller = start(kind);
+        writeFor(caller, 200);
+        fleet.crash(1);
+        writeFor(caller, 3_000);
+        assertAllAppliedOnceInOrder();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void noCallFailsWhenTheLeaderIsCutOff(Caller kind) {
+        GroupCaller caller = start(kind);
+        writeFor(caller, 200);
+        stage.partition(List.of("h1"), List.of("h2", "h3", "h4"));
+        writeFor(caller, 3_000);
+        stage.heal();
+        assertAllAppliedOnceInOrder();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void noCallFailsWhenTheLeadershipMoves(Caller kind) {
+        GroupCaller caller = start(kind);
+        stage.setDelay("h1", "h4", 60); // its refusals arrive after the news of its successor
+        for (long target : List.of(3L, 2L, 1L, 2L)) {
+            writeFor(caller, 300);
+            var unused = fleet.host(3).transferLeadership(1, target, TIMEOUT);
+        }
+        writeFor(caller, 300);
+        assertAllAppliedOnceInOrder();
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "LEADER")
+    void commandDoesNotWaitForASilentLeader(Caller kind) {
+        GroupCaller caller = start(kind);
+        writeFor(caller, 100);
+        assertAllAppliedOnceInOrder();
+        stage.world().hosts().get(0).pause(20_000_000_000L);
+        writes.add(caller.propose(1, COMMAND, TIMEOUT));
+        fleet.until(() -> fleet.leaderOf(1, 2) > 1);
+        long electedMs = stage.nowMs();
+        assertAllAppliedOnceInOrder();
+        assertThat(stage.nowMs() - electedMs).isLessThan(400);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"FOLLOWER", "HOST_WITHOUT_REPLICA", "CLIENT"})
+    void commandLeavesALeaderWhoseWorkersHang(Caller kind) {
+        GroupCaller caller = start(kind);
+        writeFor(caller, 100);
+        stage.hang("h1", "step");
+        writeFor(caller, 100);
+        assertAllAppliedOnceInOrder();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void slowCommandIsSentOnce(Caller kind) {
+        GroupCaller caller = start(kind);
+        writeFor(caller, 20);
+        assertAllAppliedOnceInOrder();
+        Fleet.HOSTS.forEach(host -> stage.hangStore(host, true));
+        writeFor(caller, 20);
+        stage.runFor(4_000);
+        Fleet.HOSTS.forEach(host -> stage.hangStore(host, false));
+        assertAllAppliedOnceInOrder();
+        assertThat(attemptsInLog()).isEqualTo(writes.size());
+    }
+
+    @Test
+    void lostCommandAndLostAnswerAreRepeated() {
+        GroupCaller caller = start(Caller.HOST_WITHOUT_REPLICA);
+        writeFor(caller, 20);
+        assertAllAppliedOnceInOrder();
+        loseWrite(caller, "h4", "h1");
+        assertAllAppliedOnceInOrder();
+        loseWrite(caller, "h1", "h4");
+        assertAllAppliedOnceInOrder();
+        assertThat(attemptsInLog()).isEqualTo(writes.size() + 1);
+    }
+
+    @Test
+    void passedCommandFailsAndIsNotApplied() {
+        GroupCaller caller = start(Caller.HOST_WITHOUT_REPLICA);
+        fleet.await(caller.propose(1, COMMAND, TIMEOUT));
+        loseWrite(caller, "h4", "h1");
+
+        assertThat(fleet.await(caller.propose(1, COMMAND, TIMEOUT)).value()).isEqualTo(2);
+        fleet.assertFails(writes.get(0), FlotillaException.LeadershipLost.class, Outcome.UNKNOWN);
+        assertThat(attemptsInLog()).isEqualTo(2);
+    }
+
+    @Test
+    void commandThatWasPassedUnnoticedIsNoSuccess() {
+        GroupCaller caller = start(Caller.HOST_WITHOUT_REPLICA);
+        fleet.await(caller.propose(1, COMMAND, TIMEOUT));
+        loseWrite(caller, "h4", "h1");
+        loseWrite(caller, "h1", "h4");
+
+        assertThat(fleet.await(writes.get(0)).value()).isEqualTo(3);
+        fleet.assertFails(writes.get(1), FlotillaException.ResultUnavailable.class, Outcome.APPLIED);
+    }
+
+    @Test
+    void managedSessionsRepeatAPassedCommand() {
+        GroupCaller caller = start(Caller.HOST_WITHOUT_REPLICA);
+        fleet.await(caller.propose(1, COMMAND, TIMEOUT));
+        stage.setLoss("h4", "h1", 100);
+        var lost = caller.sessions().propose(1, COMMAND, TIMEOUT);
+        stage.runFor(50);
+        stage.setLoss("h4", "h1", 0);
+
+        assertThat(fleet.await(caller.propose(1, COMMAND, TIMEOUT)).value()).isEqualTo(2);
+        assertThat(fleet.await(lost).value()).isEqualTo(3);
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "CLIENT")
+    void smallCommandsDoNotPassALargeOne(Caller kind) {
+        GroupCaller caller = start(kind);
+        for (int bytes : List.of(1, 2 * Limits.MAX_FRAME_BYTES, 1, Limits.MAX_FRAME_BYTES + 1, 1)) {
+            writes.add(caller.propose(1, new byte[bytes], TIMEOUT));
+        }
+        assertAllAppliedOnceInOrder();
+    }
+
+    @Test
+    void firstWriteNeedsOnlyAQuorum() {
+        fleet.crash(3);
+        writeFor(start(Caller.FOLLOWER), 10);
+        assertAllAppliedOnceInOrder();
+    }
+
+    @Test
+    void clientMakesRawProposalsOnlyWithForwarding() {
+        GroupCaller client = start(Caller.CLIENT);
+        fleet.await(client.propose(1, COMMAND, TIMEOUT, Routing.FORWARD));
+        assertThat(attemptsInLog()).isZero();
+        fleet.assertFails(
+                client.propose(1, COMMAND, TIMEOUT, Routing.LOCAL_ONLY),
+                FlotillaException.InvalidRequest.class,
+                Outcome.NOT_APPLIED);
+    }
+
+    private GroupCaller start(Caller kind) {
+        stage.setDelays(5);
+        return switch (kind) {
+            case LEADER -> fleet.host(1);
+            case FOLLOWER -> fleet.host(2);
+            case HOST_WITHOUT_REPLICA -> fleet.host(4);
+            case CLIENT -> service.start("h1:1", "h2:1", "h3:1").client();
+        };
+    }
+
+    /** Writes without waiting for the results. */
+    private void writeFor(GroupCaller caller, long ms) {
+        for (long untilMs = stage.nowMs() + ms; stage.nowMs() < untilMs; stage.runFor(4)) {
+            writes.add(caller.propose(1, COMMAND, TIMEOUT));
+        }
+    }
+
+    private void loseWrite(GroupCaller caller, String from, String to) {
+        stage.setLoss(from, to, 100);
+        writes.add(caller.propose(1, COMMAND, TIMEOUT));
+        stage.runFor(50);
+        stage.setLoss(from, to, 0);
+    }
+
+    /** Each command returns the number of commands so far. */
+    private void assertAllAppliedOnceInOrder() {
+        assertThat(writes.stream().map(write -> fleet.await(write).value()))
+                .containsExactlyElementsOf(
+                        LongStream.rangeClosed(1, writes.size()).boxed().toList());
+    }
+
+    private long attemptsInLog() {
+        stage.runFor(3_000);
+        return fleet.host(1).reads().log(1, 1, 1 << 20).stream()
+                .filter(entry -> entry.type() == LogEntry.Type.SESSION_COMMAND)
+                .count();
+    }
+}

@@ -1,0 +1,93 @@
+package io.flotilla.fleet.clients;
+
+import static io.flotilla.fleet.Fleet.COMMAND;
+import static io.flotilla.fleet.Fleet.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.ClusterClient;
+import io.flotilla.NodeHost;
+import io.flotilla.client.Session;
+import io.flotilla.client.SessionCommand;
+import io.flotilla.fleet.Fleet;
+import io.flotilla.host.assembly.HostAssembly;
+import io.flotilla.sim.Stage;
+import java.lang.reflect.Field;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+
+/** A leader closes the managed sessions that have long been unused. */
+class SessionExpiryTest {
+    private static final long MINUTE_MS = 60_000;
+    /** The size of a session in the encoded table. */
+    private static final int SESSION_BYTES = 168;
+
+    private final Service service = new Service();
+    private final Fleet fleet = service.fleet;
+    private final Stage stage = service.stage;
+    private long count;
+
+    @Test
+    void sessionsDoNotPileUpOverAWeekOfRestarts() throws ReflectiveOperationException {
+        int most = 0;
+        for (int restart = 0; restart < 100; restart++) {
+            fleet.restart(1 + restart % 3);
+            for (int i = 0; i < 4; i++) {
+                for (int host = 1; host <= 3; host++) {
+                    write(host);
+                }
+                most = Math.max(most, sessions());
+                stage.sleep(25 * MINUTE_MS);
+            }
+        }
+        assertThat(stage.nowMs()).isGreaterThan(6 * 24 * 60 * MINUTE_MS);
+        assertThat(most).isBetween(3, 6);
+    }
+
+    @Test
+    void onlyManagedSessionsAreClosedAndTheirOwnersOpenOthers() throws ReflectiveOperationException {
+        Session own = fleet.await(fleet.host(2).openSession(1, TIMEOUT));
+        SessionCommand prepared = fleet.await(fleet.host(2).sessions().prepare(1, COMMAND, TIMEOUT));
+        write(2);
+        for (int i = 0; i < 3; i++) {
+            write(1);
+            stage.sleep(31 * MINUTE_MS);
+        }
+        write(1);
+        assertThat(sessions()).isEqualTo(3);
+
+        write(2);
+        assertThat(fleet.await(own.propose(COMMAND, TIMEOUT)).value()).isEqualTo(++count);
+        assertThat(fleet.await(fleet.host(3).propose(prepared, TIMEOUT)).value())
+                .isEqualTo(++count);
+    }
+
+    @Test
+    void idleGroupSleepsWithItsSessions() {
+        ClusterClient client = service.start("h1:1").client();
+        fleet.await(client.propose(1, COMMAND, TIMEOUT));
+        stage.runFor(MINUTE_MS);
+        long index = fleet.host(1).info(1).appliedIndex();
+
+        stage.sleep(120 * MINUTE_MS);
+        stage.runFor(MINUTE_MS);
+        client.close();
+        stage.runFor(1_000);
+
+        assertThat(fleet.host(1).info(1).appliedIndex()).isEqualTo(index);
+        assertThat(fleet.host(1).info().counters()).containsEntry("replicas_asleep", 1L);
+    }
+
+    private void write(int host) {
+        assertThat(fleet.await(fleet.host(host).propose(1, COMMAND, TIMEOUT)).value())
+                .isEqualTo(++count);
+    }
+
+    /** No public call reports the size of the table. */
+    private int sessions() throws ReflectiveOperationException {
+        stage.runFor(200);
+        Field assembly = NodeHost.class.getDeclaredField("host");
+        assembly.setAccessible(true);
+        var replica = ((HostAssembly) assembly.get(fleet.host(1))).replicas.member(1);
+        return Objects.requireNonNull(replica).machine().encodeSessions().length / SESSION_BYTES;
+    }
+}
