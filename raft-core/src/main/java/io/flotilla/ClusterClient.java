@@ -23,14 +23,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>{@code
  * try (var client = ClusterClient.connect("orders", List.of("a:7001", "b:7001"), transport)) {
- *     client.sessions().propose(group, command, timeout).join();
+ *     client.propose(group, command, timeout).join();
  *     GroupClient.of(client, group, codec).read(query, timeout).join();
  * }
  * }</pre>
  *
  * <p>It learns the other servers from its seeds, and sends each call to the leader of its group. If it cannot dial the
  * leader, as behind a load balancer, a server that it can reach forwards the call. Calls wait for a connection and a
- * leader until their deadline. If a connection breaks, reads and session commands are sent again, and a plain proposal
+ * leader until their deadline. If a connection breaks, reads and session commands are sent again, and a raw proposal
  * fails with {@link FlotillaException.LeadershipLost} and {@link Outcome#UNKNOWN}. A server's {@link ClientAccess} can
  * fail any call with {@link FlotillaException.PermissionDenied} or {@link FlotillaException.InvalidRequest}.
  *
@@ -191,9 +191,9 @@ public final class ClusterClient implements GroupCaller, AutoCloseable {
     }
 
     /**
-     * Closes the sessions of {@link ManagedSessions#propose}, for 2 s at most, and then the connections and threads.
-     * Blocks. Calls in flight, subscriptions and later calls fail with {@link FlotillaException.Stopped}. Prepared
-     * commands stay valid. Idempotent.
+     * Closes the sessions that {@code propose} has used in the last 10 s, for 2 s at most, and then the connections and
+     * threads. Blocks. Calls in flight, subscriptions and later calls fail with {@link FlotillaException.Stopped}.
+     * Prepared commands stay valid. Idempotent.
      */
     @Override
     public void close() {

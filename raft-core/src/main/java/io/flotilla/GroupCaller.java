@@ -21,9 +21,18 @@ import org.jspecify.annotations.Nullable;
  */
 public interface GroupCaller {
     /**
-     * Proposes a command, and completes when it is committed and applied. Waits for a leader if there is none. A
-     * command that may have been applied is never sent again, so check {@link FlotillaException#outcome} before you
-     * retry, or use {@link #sessions}.
+     * Proposes a command, and completes when it is committed and applied. It is retried until the timeout, also across
+     * changes of leader, and applied at most once. The first call for a group opens a session, which all callers share.
+     *
+     * <p>The commands that succeed are applied in the order of their calls to this object. Repetitions keep that order,
+     * and new calls wait behind them, as they do while {@value Limits#SESSION_WINDOW} commands are in flight. Other
+     * forms of proposal are not ordered with these.
+     *
+     * @param payload at most {@link #maxMessageBytes} bytes
+     * @return the result of the only execution. Fails with {@link FlotillaException.LeadershipLost} if a later command
+     *     has passed this one, and with {@link FlotillaException.ResultUnavailable} if it was applied, but its result
+     *     is lost or lost messages have changed its order. After the outcome {@link Outcome#UNKNOWN}, another call
+     *     could apply the command twice; use {@link ManagedSessions#prepare} to be able to repeat it
      */
     CompletableFuture<ProposalResult> propose(long groupId, byte[] payload, Duration timeout);
 
@@ -42,7 +51,7 @@ public interface GroupCaller {
      */
     CompletableFuture<ProposalResult> propose(SessionCommand command, Duration timeout);
 
-    /** Returns the API for exactly-once proposals, whose sessions are opened on first use. */
+    /** Returns the API for prepared commands, and for proposals that need no order. */
     ManagedSessions sessions();
 
     /** Opens a session, which the caller closes. */

@@ -8,7 +8,7 @@ package io.flotilla;
  * @param term the term of the entry
  * @param type what the entry holds
  * @param command the proposed bytes, owned by the caller; empty unless the entry is a command
- * @param sessionId the session of a {@link Type#SESSION_COMMAND}; otherwise 0
+ * @param sessionId the session of a command; 0 for a raw proposal, and for other entries
  * @param sequence the session command's sequence number; otherwise 0
  * @param nextPosition the position from which a subscription continues after this entry
  */
@@ -17,11 +17,11 @@ public record LogEntry(
         long index, long term, Type type, byte[] command, long sessionId, long sequence, LogPosition nextPosition) {
     /** The kinds of log entry. */
     public enum Type {
-        /** A command that the state machine has applied. */
+        /** A command that the state machine has applied. A subscription delivers every command with this type. */
         COMMAND,
         /**
-         * One attempt of a session command. The state machine skipped it if it is a duplicate or had expired. A
-         * subscription delivers only the attempt that ran.
+         * One attempt of a session command, from {@link Reads#log}. The state machine skipped it if it is a duplicate
+         * or had expired.
          */
         SESSION_COMMAND,
         /** A step of a membership change, or a change of the group's features. */

@@ -1,6 +1,6 @@
 package io.flotilla;
 
-/** How a host handles a proposal when it does not run the group's leader. */
+/** How a host handles a raw proposal when it does not run the group's leader. */
 public enum Routing {
     /**
      * Forward to the leader's host, after waiting for a leader if none is known. A proposal that may have been applied

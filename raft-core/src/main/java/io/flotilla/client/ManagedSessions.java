@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 public interface ManagedSessions {
     /**
      * Proposes a command, and retries it across leader changes until the deadline. It is applied at most once, and
-     * exactly once if the call succeeds. Retries can reorder proposals that are in flight together.
+     * exactly once if the call succeeds. Unlike {@link io.flotilla.GroupCaller#propose(long, byte[], Duration)}, it
+     * also repeats a command that a later one has passed, so retries can reorder proposals that are in flight together.
      *
      * <p>While the group's session opens, or has {@value io.flotilla.config.Limits#SESSION_WINDOW} proposals in its
      * window, calls wait in their order. They fail with {@link io.flotilla.FlotillaException.Busy} only at the memory

@@ -14,7 +14,7 @@ public record DocumentsClient(GroupCaller caller, Duration timeout) {
         if (name.indexOf('\n') >= 0) {
             throw new IllegalArgumentException("a name must have no line feed");
         }
-        return caller.sessions().propose(groupOf(name), (name + "\n" + document).getBytes(UTF_8), timeout);
+        return caller.propose(groupOf(name), (name + "\n" + document).getBytes(UTF_8), timeout);
     }
 
     /** A linearizable read. */

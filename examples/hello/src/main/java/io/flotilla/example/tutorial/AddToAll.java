@@ -27,7 +27,7 @@ public final class AddToAll {
         try (NodeHost a = start("a");
                 NodeHost b = start("b");
                 NodeHost d = start("d")) {
-            forAllGroups(group -> a.sessions().propose(group, new byte[] {1}, TIMEOUT));
+            forAllGroups(group -> a.propose(group, new byte[] {1}, TIMEOUT));
             var members = a.groups().membership(GROUPS, TIMEOUT).join().membership();
             System.out.println("voters after the restart: " + members.voters().values());
         }

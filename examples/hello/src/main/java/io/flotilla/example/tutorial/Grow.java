@@ -35,7 +35,7 @@ public final class Grow {
         }
         for (long group = 1; group <= 12; group++) {
             a.groups().create(group, TIMEOUT).join();
-            a.sessions().propose(group, new byte[] {1}, TIMEOUT).join();
+            a.propose(group, new byte[] {1}, TIMEOUT).join();
         }
         System.out.println("groups: " + a.groups().list(TIMEOUT).join().size());
     }
@@ -47,7 +47,7 @@ public final class Grow {
             while (groupsOn("d", a.placement().observe(TIMEOUT).join()) < 9) {
                 Thread.sleep(200);
             }
-            var result = d.sessions().propose(12, new byte[] {1}, TIMEOUT).join();
+            var result = d.propose(12, new byte[] {1}, TIMEOUT).join();
             System.out.println("total of group 12, through d: " + result.value());
         }
     }

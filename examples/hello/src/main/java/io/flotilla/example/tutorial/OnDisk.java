@@ -27,7 +27,7 @@ public final class OnDisk {
             configure(a.host());
             byte[] key = "visits".getBytes(UTF_8);
             forAllGroups(group -> a.host().groups().create(group, TIMEOUT));
-            forAllGroups(group -> b.host().sessions().propose(group, key, TIMEOUT));
+            forAllGroups(group -> b.host().propose(group, key, TIMEOUT));
             long visits = forAllGroups(group -> c.host().read(group, key, TIMEOUT)).stream()
                     .mapToLong(row -> ByteBuffer.wrap((byte[]) row).getLong())
                     .sum();

@@ -24,7 +24,7 @@ class CounterSimulationTest {
         stage.runFor(5_000);
         for (int id = 1; id <= 3; id++) {
             NodeHost survivor = stage.host("h" + (id % 3 + 1));
-            var write = survivor.sessions().propose(1, new byte[] {1}, TIMEOUT);
+            var write = survivor.propose(1, new byte[] {1}, TIMEOUT);
             stage.crash("h" + id);
             assertThat(stage.runUntil(write::isDone, 30_000)).isTrue();
             assertThat(write.join().value()).isEqualTo(id);
