@@ -564,7 +564,7 @@ final class Endpoint implements Transport {
 
         private void again(long atNs) {
             lane.lastArrivalNs = Math.max(lane.lastArrivalNs, atNs);
-            world.at(atNs, this);
+            world.postpone(atNs, this); // later frames of the connection must not pass it
         }
 
         private void arrive(Endpoint other) {

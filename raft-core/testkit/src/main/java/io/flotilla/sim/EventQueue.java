@@ -12,8 +12,13 @@ final class EventQueue {
     private long sequence;
 
     void add(long atNs, SimEvent event) {
-        event.atNs = atNs;
         event.sequence = sequence++;
+        postpone(atNs, event);
+    }
+
+    /** Adds an event that was taken. It keeps its place among the events of the same time. */
+    void postpone(long atNs, SimEvent event) {
+        event.atNs = atNs;
         if (size == heap.length) {
             heap = Arrays.copyOf(heap, size * 2);
         }

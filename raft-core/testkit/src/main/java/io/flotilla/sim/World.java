@@ -193,6 +193,11 @@ public final class World {
         queue.add(Math.max(atNs, nowNs), event);
     }
 
+    /** Runs an event again later, but before the events of that time that were scheduled after it. */
+    void postpone(long atNs, SimEvent event) {
+        queue.postpone(Math.max(atNs, nowNs), event);
+    }
+
     /** Counts an event of a kind, and mixes it, its place and its time into the run's hash. */
     public void count(int kind, long place) {
         events++;
