@@ -38,7 +38,7 @@ public interface GroupCaller {
 
     /**
      * Makes a raw proposal, which uses no session. A command that may have been applied is never sent again, so a
-     * change of leader can fail the call with {@link Outcome#UNKNOWN}. Use it for commands that are safe to apply twice.
+     * change of leader can fail the call with {@link Outcome#UNKNOWN}. Use it for idempotent commands.
      *
      * @param routing a client has no replica and takes only {@link Routing#FORWARD}; it fails the call with {@link
      *     FlotillaException.InvalidRequest} otherwise

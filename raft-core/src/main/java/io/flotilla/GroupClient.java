@@ -103,7 +103,7 @@ public final class GroupClient<C, Q, R> {
                 this::decodeApplied);
     }
 
-    /** As {@link #propose(Object, Duration)}, for a command that needs no order; see {@link ManagedSessions#propose}. */
+    /** Proposes a command with retries, but without an order; see {@link ManagedSessions#propose}. */
     public CompletableFuture<Applied<R>> proposeExactlyOnce(C command, Duration timeout) {
         return call(
                 () -> host.sessions().propose(groupId, encode(codec.commands(), command), timeout),

@@ -89,6 +89,17 @@ final class RequestTable {
         return queue == null ? null : queue.get(0);
     }
 
+    /** Whether an entry with that key matches. It tests the newest first. */
+    boolean anyMatch(State state, long key, Predicate<Entry> matches) {
+        List<Entry> queue = queues(state).byKey.getOrDefault(key, List.of());
+        for (int i = queue.size() - 1; i >= 0; i--) {
+            if (matches.test(queue.get(i))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** The smallest key above {@code key}, or if there is none, the smallest of all. The state must have entries. */
     long keyAfter(State state, long key) {
         TreeMap<Long, List<Entry>> byKey = queues(state).byKey;

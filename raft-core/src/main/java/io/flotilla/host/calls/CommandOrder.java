@@ -13,9 +13,10 @@ import org.jspecify.annotations.Nullable;
  * Keeps the ordered commands of one session in the order of their calls. Thread safe; no future is completed under the
  * lock.
  *
- * <p>The commands in flight share one {@link CommandPath}. When one must be repeated, the path closes and the command is
- * held. Once all attempts have ended, the held commands are sent in order on a new path, except those that a later
- * command has passed. New calls wait meanwhile.
+ * <p>The commands in flight share one {@link CommandPath}. When one must be repeated, the path closes and the command
+ * is held. Once all attempts have ended, the held commands are sent in order on a new path, except those that a later
+ * command has passed. New calls wait until a repetition succeeds: a host that is about to win its election
+ * would refuse the repetitions, and then take the new calls.
  *
  * <p>Lost answers can hide that a command was passed. So each result is also compared with the other commands' places
  * in the log, and one that contradicts a reported success is not reported as a success.
@@ -46,10 +47,6 @@ final class CommandOrder {
         Place(SessionProposal command) {
             this.command = command;
         }
-
-        private boolean isBefore(long otherTerm, long otherIndex) {
-            return term != otherTerm ? term < otherTerm : index < otherIndex; // a repair can issue an index again
-        }
     }
 
     private final RequestPort requests;
@@ -62,11 +59,15 @@ final class CommandOrder {
     private @Nullable Place first;
 
     private @Nullable Place last;
-    /** The newest success that has left the list. */
-    private @Nullable Place floor;
+    /** The entry of the newest success that has left the list. */
+    private long floorTerm;
+
+    private long floorIndex;
 
     private int sent;
-    private volatile int held;
+    private int held;
+    /** Set from a failure until a command is applied with none held, or none is left. */
+    private volatile boolean recovering;
     /** The places in the list that have ended. */
     private int ended;
 
@@ -83,7 +84,7 @@ final class CommandOrder {
 
     /** Whether new calls must wait behind repetitions. */
     boolean holdsCommands() {
-        return held > 0;
+        return recovering;
     }
 
     /** Offers an attempt under the lock, so that the order of the places is that of the router's queue. */
@@ -123,6 +124,7 @@ final class CommandOrder {
             path.close();
             repeatAtNs = held == 0 ? requests.nowNs() + pauseNs : repeatAtNs;
             place.lastFailure = failure;
+            recovering = true;
             setState(place, State.HELD);
             dueNs = sent == 0
                     ? repeatAtNs
@@ -139,6 +141,7 @@ final class CommandOrder {
     boolean end(Place place, @Nullable ProposalResult result, boolean isApplied) {
         boolean inOrder;
         boolean mayRepeat;
+        boolean resumes;
         long dueNs;
         synchronized (this) {
             if (place.state == State.ENDED) {
@@ -154,6 +157,13 @@ final class CommandOrder {
             dropEnded();
             mayRepeat = held > 0 && sent == 0;
             dueNs = repeatAtNs;
+            resumes = recovering && held == 0 && (isApplied || sent == 0);
+            if (resumes) {
+                recovering = false;
+            }
+        }
+        if (resumes) {
+            onResumed.run();
         }
         if (mayRepeat) {
             alarm.ringBy(dueNs);
@@ -168,11 +178,16 @@ final class CommandOrder {
         for (Place other = first; other != null && unseen > 0; other = other.next) {
             isEarlier &= other != place;
             unseen -= other.state == State.ENDED ? 1 : 0;
-            if (other.index != 0 && other.isBefore(term, index) != isEarlier) {
+            if (other.index != 0 && isBefore(other.term, other.index, term, index) != isEarlier) {
                 return false;
             }
         }
-        return floor == null || floor.isBefore(term, index);
+        return isBefore(floorTerm, floorIndex, term, index);
+    }
+
+    /** Compares the terms first, because a repair can issue an index again. */
+    private static boolean isBefore(long term, long index, long otherTerm, long otherIndex) {
+        return term != otherTerm ? term < otherTerm : index < otherIndex;
     }
 
     private void setState(Place place, State state) {
@@ -190,7 +205,10 @@ final class CommandOrder {
     private void dropEnded() {
         while (first != null && first.state == State.ENDED) {
             Place dropped = first;
-            floor = dropped.index != 0 ? dropped : floor;
+            if (dropped.index != 0) {
+                floorTerm = dropped.term;
+                floorIndex = dropped.index;
+            }
             first = dropped.next;
             dropped.next = null;
             ended--;
@@ -263,6 +281,7 @@ final class CommandOrder {
     /** Returns when the alarm must ring next; null if no command is held. */
     private synchronized @Nullable Long endRepeating() {
         repeating = false;
+        recovering &= held > 0 || sent > 0;
         Long dueNs = held > 0 && sent == 0 ? repeatAtNs : null;
         for (Place place = first; place != null && held > 0; place = place.next) {
             if (place.state == State.HELD) {

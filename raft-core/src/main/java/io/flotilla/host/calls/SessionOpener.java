@@ -12,7 +12,7 @@ public interface SessionOpener {
     /** Opens a session with {@link #open}. For {@code isManaged}, see {@link SessionEntry#newToken}. */
     CompletableFuture<Session> openSession(long groupId, boolean isManaged, Duration timeout);
 
-    /** Proposes the entry that opens a session. A retry may open a second one, which is eventually closed or evicted. */
+    /** Proposes the entry that opens a session. A retry may open a second one, which stays unused. */
     static CompletableFuture<Session> open(RequestPort requests, long groupId, long token, long timeoutNs) {
         byte[] entry = SessionEntry.encode(SessionEntry.OPEN, 0, token, new byte[0]);
         return Futures.map(

@@ -16,6 +16,7 @@ import io.flotilla.sim.Stage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -88,9 +89,12 @@ class DefaultProposalTest {
     void commandLeavesALeaderWhoseWorkersHang(Caller kind) {
         GroupCaller caller = start(kind);
         writeFor(caller, 100);
-        stage.hang("h1", "step");
+        stage.hang(
+                "h1",
+                IntStream.range(0, 16).mapToObj(worker -> "step-" + worker).toArray(String[]::new));
         writeFor(caller, 100);
         assertAllAppliedOnceInOrder();
+        assertThat(fleet.leaderOf(1, 2)).isGreaterThan(1);
     }
 
     @ParameterizedTest

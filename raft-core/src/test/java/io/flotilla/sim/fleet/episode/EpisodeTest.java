@@ -120,6 +120,11 @@ class EpisodeTest {
     }
 
     @Test
+    void defaultProposalsKeepTheirOrderAndOutliveAFailover() {
+        forEachSeed(OrderedWrites::run);
+    }
+
+    @Test
     void directoriesStayWhole() {
         forEachSeed(DirectoryFaults::run);
     }

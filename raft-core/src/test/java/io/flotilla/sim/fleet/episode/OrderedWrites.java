@@ -1,0 +1,146 @@
+package io.flotilla.sim.fleet.episode;
+
+import io.flotilla.ClientAccess;
+import io.flotilla.FlotillaException;
+import io.flotilla.GroupCaller;
+import io.flotilla.Outcome;
+import io.flotilla.ProposalResult;
+import io.flotilla.fleet.HostCounter;
+import io.flotilla.request.Futures;
+import io.flotilla.sim.ClientProcess;
+import io.flotilla.sim.check.Invariant;
+import io.flotilla.statemachine.StateMachineKind;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Hosts and a client make default proposals without waiting, while their leader fails. Each command is applied at most
+ * once, and each caller's successes are in order. No call may fail, unless single messages are lost.
+ */
+final class OrderedWrites {
+    private enum Fault {
+        LEADER_CRASHES,
+        LEADER_RESTARTS,
+        LEADER_FREEZES,
+        LEADER_IS_CUT_OFF,
+        TRANSFERS,
+        CONNECTIONS_BREAK,
+        FRAMES_ARE_LOST
+    }
+
+    private static final List<String> MEMBERS = List.of("h1", "h2", "h3");
+    private static final long GROUP = 1;
+    private static final int ROUNDS = 3;
+    private static final long OUTAGE_MS = 4_000;
+
+    private final Episode episode;
+    private final ClientProcess process;
+    /** By caller: the calls of this round, in their order. */
+    private final Map<String, List<CompletableFuture<ProposalResult>>> writes = new TreeMap<>();
+
+    private long count;
+
+    private OrderedWrites(Episode episode) {
+        this.episode = episode;
+        episode.machines = host -> new HostCounter(StateMachineKind.IN_MEMORY, 0).factory();
+        episode.settings = config -> config.clients(ClientAccess.writers(ClientAccess.ANY_CLIENT));
+        List.of("h1", "h2", "h3", "h4").forEach(episode::open);
+        episode.create(GROUP, GROUP + 1, MEMBERS.toArray(String[]::new));
+        this.process = episode.stage.startClient("h5", List.of("h1:1", "h2:1", "h3:1"), config -> {});
+    }
+
+    static void run(long seed) {
+        try (Episode episode = new Episode(seed, Invariant.CALL_ORDER, false)) {
+            OrderedWrites group = new OrderedWrites(episode);
+            for (int round = 0; round < ROUNDS; round++) {
+                group.writeUnder(Fault.values()[(int) episode.numbers.below(Fault.values().length)]);
+            }
+        }
+    }
+
+    private void writeUnder(Fault fault) {
+        episode.await(episode.host(2).transferLeadership(GROUP, 1, Episode.TIMEOUT));
+        episode.stage.setDelays(episode.numbers.pick(0, 0, 5, 40));
+        Map<String, GroupCaller> callers =
+                new TreeMap<>(Map.of("h2", episode.host(2), "h4", episode.host(4), "client", process.client()));
+        if (fault != Fault.LEADER_CRASHES && fault != Fault.LEADER_RESTARTS) {
+            callers.put("h1", episode.host(1));
+        }
+        writeFor(callers, episode.numbers.pick(10, 500));
+        inject(fault);
+        writeFor(callers, OUTAGE_MS);
+        episode.stage.heal();
+        if (fault == Fault.LEADER_CRASHES) {
+            episode.open("h1");
+        }
+        writeFor(callers, 500);
+        check(fault);
+        episode.stage.runFor(10_000);
+    }
+
+    private void inject(Fault fault) {
+        switch (fault) {
+            case LEADER_CRASHES -> episode.stage.crash("h1");
+            case LEADER_RESTARTS -> {
+                episode.stage.crash("h1");
+                episode.open("h1");
+            }
+            case LEADER_FREEZES -> episode.stage.world().host(1).pause(episode.numbers.pick(900, 3_000) * 1_000_000);
+            case LEADER_IS_CUT_OFF -> episode.stage.partition(List.of("h1"), List.of("h2", "h3", "h4"));
+            case TRANSFERS -> {
+                for (long ms = 0; ms < OUTAGE_MS; ms += 700) {
+                    long target = 1 + episode.numbers.below(3);
+                    episode.after(ms, () -> {
+                        var unused = episode.host(3).transferLeadership(GROUP, target, Episode.TIMEOUT);
+                    });
+                }
+            }
+            case CONNECTIONS_BREAK -> process.network().reset();
+            case FRAMES_ARE_LOST -> {
+                for (String host : List.of("h2", "h4")) {
+                    episode.stage.setLoss(host, "h1", 20);
+                    episode.stage.setLoss("h1", host, 20);
+                }
+            }
+        }
+    }
+
+    private void writeFor(Map<String, GroupCaller> callers, long ms) {
+        long untilMs = episode.stage.nowMs() + ms;
+        while (episode.stage.nowMs() < untilMs) {
+            callers.forEach((name, caller) -> writes.computeIfAbsent(name, any -> new ArrayList<>())
+                    .add(caller.propose(GROUP, new byte[1], Episode.TIMEOUT)));
+            episode.stage.runFor(episode.numbers.pick(0, 1, 10, 40));
+        }
+    }
+
+    /** Each command returns the number of commands so far. */
+    private void check(Fault fault) {
+        long least = count;
+        long most = count;
+        for (var calls : writes.entrySet()) {
+            long last = count;
+            for (CompletableFuture<ProposalResult> write : calls.getValue()) {
+                String what = "under the fault " + fault + ", a command of " + calls.getKey();
+                Throwable cause = episode.await(write.<Throwable>handle((result, failure) -> failure));
+                FlotillaException failure = cause == null ? null : Futures.toFlotillaException(cause);
+                episode.require(failure == null || fault == Fault.FRAMES_ARE_LOST, () -> what + " fails: " + failure);
+                if (failure == null) {
+                    episode.require(write.join().value() > last, () -> what + " has passed an earlier one");
+                    last = write.join().value();
+                }
+                Outcome outcome = failure == null ? Outcome.APPLIED : failure.outcome();
+                least += outcome == Outcome.APPLIED ? 1 : 0;
+                most += outcome == Outcome.NOT_APPLIED ? 0 : 1;
+            }
+        }
+        writes.clear();
+        count = (Long) Objects.requireNonNull(episode.await(episode.host(2).read(GROUP, "count", Episode.TIMEOUT)));
+        String range = least + ".." + most;
+        episode.require(least <= count && count <= most, () -> count + " commands were applied, not " + range);
+    }
+}
