@@ -1,6 +1,5 @@
 package io.flotilla.replica;
 
-import java.util.stream.Stream;
 import io.flotilla.FlotillaException;
 import io.flotilla.HostMetrics;
 import io.flotilla.config.Limits;
@@ -14,6 +13,7 @@ import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,6 +1,5 @@
 package io.flotilla.replica;
 
-import java.util.stream.Stream;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.config.Limits;
@@ -23,6 +22,7 @@ import io.flotilla.statemachine.StateMachineKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -241,10 +241,10 @@ final class PendingRequests {
             return;
         }
         if (handle.isWitness()) {
- services.fail(read, new FlotillaException.WitnessReplica(key.groupId()));
- } else if (read.needsLeader() && raft.role() != RoleKind.LEADER) {
- services.fail(read, new FlotillaException.NoLeader(key.groupId()));
- } else if (read.index() >= 0) {
+            services.fail(read, new FlotillaException.WitnessReplica(key.groupId()));
+        } else if (read.needsLeader() && raft.role() != RoleKind.LEADER) {
+            services.fail(read, new FlotillaException.NoLeader(key.groupId()));
+        } else if (read.index() >= 0) {
             indexedReads.add(read.index(), read);
         } else if (read.index() == ReadRequest.LEASE && raft.usesLeases() && raft.useLease(services.clockNs())) {
             indexedReads.add(raft.commitIndex(), read);
@@ -592,7 +592,7 @@ final class PendingRequests {
         }
         List<ReadRequest> queries = new ArrayList<>(0);
         reads.takeIf(ReadRequest::needsLeader, queries);
- indexedReads.takeIf(ReadRequest::needsLeader, queries);
+        indexedReads.takeIf(ReadRequest::needsLeader, queries);
         Stream.concat(feed.lookups(), lookups.stream())
                 .flatMap(LookupTask::waitingReads)
                 .filter(ReadRequest::needsLeader)

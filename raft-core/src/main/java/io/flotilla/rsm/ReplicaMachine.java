@@ -1,7 +1,5 @@
 package io.flotilla.rsm;
 
-import io.flotilla.statemachine.StoppedException;
-import io.flotilla.statemachine.StopSignal;
 import io.flotilla.FlotillaException;
 import io.flotilla.ProposalResult;
 import io.flotilla.codec.StoredRecord;
@@ -12,6 +10,8 @@ import io.flotilla.model.MemoryBudget;
 import io.flotilla.statemachine.LeaderAware;
 import io.flotilla.statemachine.SnapshotAbortedException;
 import io.flotilla.statemachine.StateMachineKind;
+import io.flotilla.statemachine.StopSignal;
+import io.flotilla.statemachine.StoppedException;
 import io.flotilla.statemachine.StorageFullException;
 import io.flotilla.statemachine.TimedStateMachine;
 import io.flotilla.statemachine.directory.ReplicaDirectory;

@@ -1,9 +1,5 @@
 package io.flotilla.host.client;
 
-import java.util.Objects;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.HostResponse;
@@ -19,8 +15,11 @@ import io.flotilla.request.HostCallRequest;
 import io.flotilla.request.MemoryLimit;
 import io.flotilla.request.RequestMemory;
 import io.flotilla.request.SessionAttempt;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -37,6 +36,8 @@ final class ClientRouter implements ServerConnection.Events {
     private static final long IDLE_TICK_MS = 1_000;
     /** Each server is asked for the others this often, which also keeps its connection open. */
     private static final long REFRESH_NS = 5_000_000_000L;
+    /** Late commands mostly mean overload, to which lookups add. */
+    private static final int PERIODS_PER_COMMAND_LOOKUP = 3;
 
     final ServerPool pool;
     final CallTable calls;
@@ -361,10 +362,10 @@ final class ClientRouter implements ServerConnection.Events {
         Set<Route> moved = new LinkedHashSet<>();
         for (RemoteCall late : connection.lateCommands()) {
             Route route = Objects.requireNonNull(late.route);
-            if (route.lastLeader.equals(late.leader)) {
-                routes.refresh(route);
-            } else {
+            if (!route.lastLeader.equals(late.leader)) {
                 moved.add(route);
+            } else if (++late.latePeriods % PERIODS_PER_COMMAND_LOOKUP == 0) {
+                routes.refresh(route);
             }
         }
         for (RemoteCall call : moved.isEmpty() ? List.<RemoteCall>of() : connection.calls()) {

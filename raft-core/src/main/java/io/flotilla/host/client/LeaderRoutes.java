@@ -314,7 +314,7 @@ final class LeaderRoutes {
         route.unknownAnswers = 0;
         route.leader = leader.hostId();
         route.lastLeader = leader.hostId();
-        
+
         route.relay = pool.usable(leader.hostId()) == null ? namedBy : null;
         route.foundNs = client.nowNs();
         pool.connect(leader);

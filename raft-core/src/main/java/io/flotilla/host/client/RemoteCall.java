@@ -57,6 +57,9 @@ final class RemoteCall {
     @Nullable
     ServerConnection connection;
 
+    /** The periods for which a session entry has been the oldest late one of its group. */
+    int latePeriods;
+
     boolean leaderOnly;
     /** The bytes of a large payload that were sent in pieces. */
     int offset;
