@@ -394,7 +394,9 @@ final class ApplyFeed {
             applied = done.high - 1;
             entriesPerSlice = done.size.entriesPerSlice();
             replica.handle().limit().onProgress();
-            expiry.onApplied(replica, applied, services);
+            if (expiry.isDue(raft, services.nowNs())) {
+                expiry.endPeriod(raft, machine, services.nowNs()).forEach(services::offer);
+            }
             if (done.run != null) {
                 appliedBytes += done.run.onApplied(replica.snapshots().retained()::onApplied);
                 run = null;

@@ -2,8 +2,13 @@ package io.flotilla.replica;
 
 import io.flotilla.codec.SessionEntry;
 import io.flotilla.model.EntryKind;
+import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.request.FencedProposal;
+import io.flotilla.request.Proposal;
+import io.flotilla.rsm.ReplicaMachine;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -24,20 +29,24 @@ final class SessionExpiry {
         this.periodStartIndex = index;
     }
 
-    /** Call only while nothing is being applied. A follower keeps its period, so a new leader need not wait for one. */
-    void onApplied(Replica replica, long appliedIndex, ReplicaServices services) {
-        long nowNs = services.nowNs();
-        if (nowNs - periodStartNs < PERIOD_NS || replica.raft().role() != RoleKind.LEADER) {
-            return;
-        }
-        replica.handle().machine().forUnusedSessions(periodStartIndex, (id, token) -> {
+    /** A follower keeps its period, so a new leader need not wait for one. */
+    boolean isDue(RaftNode raft, long nowNs) {
+        return nowNs - periodStartNs >= PERIOD_NS && raft.role() == RoleKind.LEADER;
+    }
+
+    /**
+     * Returns the closing entries. If one fails, the next period closes its session. Call only while nothing is being
+     * applied.
+     */
+    List<Proposal> endPeriod(RaftNode raft, ReplicaMachine machine, long nowNs) {
+        List<Proposal> closings = new ArrayList<>(0);
+        machine.forUnusedSessions(periodStartIndex, (id, token) -> {
             byte[] entry = SessionEntry.encode(SessionEntry.CLOSE, id, token, new byte[0]);
-            // No caller waits. After a failure, the next period closes the session.
-            var close = new FencedProposal(
-                    replica.groupId(), replica.raft().term(), EntryKind.SESSION, entry, TIMEOUT_NS, 0);
-            services.offer(close);
+            closings.add(
+                    new FencedProposal(raft.key().groupId(), raft.term(), EntryKind.SESSION, entry, TIMEOUT_NS, 0));
         });
         periodStartNs = nowNs;
-        periodStartIndex = appliedIndex;
+        periodStartIndex = machine.appliedIndex();
+        return closings;
     }
 }
