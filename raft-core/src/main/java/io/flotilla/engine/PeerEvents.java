@@ -19,6 +19,8 @@ record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
             onDestroyed(destroyed.group());
         } else if (event instanceof WorkerEvent.Unreachable lost) {
             onUnreachable(lost.hostId());
+        } else if (event instanceof WorkerEvent.ConnectionRefused refused) {
+            parts.hibernation.onConnectionRefused(refused.hostId());
         } else if (event instanceof WorkerEvent.ResponsesLost lost) {
             parts.router.onResponsesLost(lost.hostId());
             parts.server.onDisconnected(lost.hostId());

@@ -117,10 +117,13 @@ public final class Suspension {
      */
     public boolean isBetterCandidate(Message.PreVote other) {
         return raft.leaderId() == 0
-                && raft.canCampaign()
-                && !raft.defersElections
-                && !raft.withholdsCandidacy()
+                && isWillingToLead()
                 && !other.isQuestion()
                 && !raft.election().isEligible(other);
+    }
+
+    /** Whether this replica may campaign, and does not leave the next election to the other voters. */
+    public boolean isWillingToLead() {
+        return raft.canCampaign() && !raft.defersElections && !raft.withholdsCandidacy();
     }
 }

@@ -1,6 +1,7 @@
 package io.flotilla.replica;
 
 import io.flotilla.model.Membership;
+import io.flotilla.model.Message;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +27,8 @@ public final class SleepState {
         PARKED
     }
 
+    private record HeldPreVote(Message.PreVote message, long untilNs) {}
+
     private Phase phase = Phase.AWAKE;
     private int position;
     private long sinceNs;
@@ -35,6 +38,9 @@ public final class SleepState {
     private boolean queued;
     private boolean triedElection;
     private boolean sawCandidate;
+    private boolean hasKnownLeader;
+    private long campaignsFromNs = Long.MIN_VALUE;
+    private @Nullable HeldPreVote held;
 
     private @Nullable Membership agreedIn;
     private String agreedWith = "";
@@ -152,6 +158,40 @@ public final class SleepState {
 
     public void onElection() {
         triedElection = true;
+    }
+
+    /** The replica's term or leader has changed. */
+    public void onLeadership(boolean knowsLeader) {
+        held = null;
+        if (knowsLeader) {
+            hasKnownLeader = true;
+            forgetElections();
+        }
+    }
+
+    /** Whether the replica has known a leader since it started. */
+    public boolean hasKnownLeader() {
+        return hasKnownLeader;
+    }
+
+    /** Until then, only its timer starts an election of this replica. */
+    public void forbidEarlyCampaigns(long untilNs) {
+        campaignsFromNs = untilNs;
+    }
+
+    /** False for an election timeout after a restart, because peers need that time to report a rollback. */
+    public boolean mayCampaignEarly(long nowNs) {
+        return nowNs >= campaignsFromNs;
+    }
+
+    /** Keeps the latest pre-vote that this follower has ignored, until that time or a change of its leader. */
+    public void holdPreVote(Message.PreVote message, long untilNs) {
+        held = new HeldPreVote(message, untilNs);
+    }
+
+    /** The message of {@link #holdPreVote}; null if there is none, or it has expired. */
+    public Message.@Nullable PreVote heldPreVote(long nowNs) {
+        return held != null && nowNs - held.untilNs() < 0 ? held.message() : null;
     }
 
     /** The next election counts as a first attempt. */

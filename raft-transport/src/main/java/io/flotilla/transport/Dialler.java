@@ -8,8 +8,10 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ConnectTimeoutException;
 import io.netty.channel.EventLoop;
 import io.netty.resolver.NoopAddressResolverGroup;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -123,6 +125,9 @@ final class Dialler implements AutoCloseable {
             }
             String problem = "cannot reach " + target.dialled() + ": " + ConnectionHandler.messageOf(done.cause());
             if (loop.inEventLoop()) {
+                if (done.cause() instanceof ConnectException && !(done.cause() instanceof ConnectTimeoutException)) {
+                    handler.onConnectionRefused();
+                }
                 handler.close(CloseReason.IO, problem);
             } else { // out of file descriptors: Netty has no channel, and reports on another thread
                 execute(loop, () -> handler.close(CloseReason.IO, problem));

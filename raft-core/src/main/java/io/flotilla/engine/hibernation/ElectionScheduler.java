@@ -64,9 +64,14 @@ record ElectionScheduler(
      * avoids split votes.
      */
     long firstCandidate(Replica replica) {
+        return firstCandidate(replica, "");
+    }
+
+    /** As {@link #firstCandidate(Replica)}, without a host that is lost although it may never have sent pulses. */
+    long firstCandidate(Replica replica, String lostHost) {
         List<Long> voters = new ArrayList<>();
         replica.raft().membership().voters().forEach((id, host) -> {
-            if (!pulses.isLost(host)) {
+            if (!pulses.isLost(host) && !host.equals(lostHost)) {
                 voters.add(id);
             }
         });

@@ -28,9 +28,10 @@ public final class HostPulses {
 
     /**
      * A gap in the pulses of a peer's worker: they have stopped, or have shown that a notice was missed.
-     * {@code heardNs} is the time of the last pulse before the gap.
+     * {@code heardNs} is the time of the last pulse before the gap. {@code refused} is whether a refused connection has
+     * ended them before their timeout.
      */
-    public record Lapse(String host, int worker, long heardNs) {}
+    public record Lapse(String host, int worker, long heardNs, boolean refused) {}
 
     /** The pulses of one worker of a peer. */
     private static final class Source {
@@ -59,6 +60,8 @@ public final class HostPulses {
     private final int worker;
     private final Outbound outbound;
     private final Map<String, Peer> peers = new TreeMap<>();
+    /** When each host has refused a connection, until {@link #endRefused} has ended its pulses. */
+    private final Map<String, Long> refusals = new TreeMap<>();
     /** The epoch for a new peer. It is above those of all forgotten peers, so that none gets an epoch twice. */
     private long firstEpoch;
     /** The pulse timeout. It is 0, and no pulses are sent, until the worker has had a replica. */
@@ -192,13 +195,46 @@ public final class HostPulses {
             source = new Source();
             peer.sources.put(pulse.worker(), source);
         }
-        Lapse lapse = expected ? null : new Lapse(host, pulse.worker(), source.heardNs);
+        Lapse lapse = expected ? null : new Lapse(host, pulse.worker(), source.heardNs, false);
         source.heardNs = nowNs;
         source.epoch = pulse.epoch();
         source.expiresNs = nowNs + TimeUnit.MILLISECONDS.toNanos(pulse.timeoutMs());
+        refusals.remove(host);
         peer.lost = false;
         peer.notifiedAll = false;
         return lapse;
+    }
+
+    /** Records that the host's process has probably ended. A later pulse cancels this. */
+    public void onConnectionRefused(String host, long nowNs) {
+        refusals.put(host, nowNs);
+    }
+
+    public boolean hasRefusals() {
+        return !refusals.isEmpty();
+    }
+
+    /**
+     * Ends the pulses of the hosts that had refused a connection by {@code drainedNs}. Their last messages have been
+     * handled by then, so none restores a leader that is gone. A host that sends no pulses gets a lapse too.
+     */
+    public List<Lapse> endRefused(long drainedNs) {
+        List<Lapse> lapses = new ArrayList<>(0);
+        refusals.forEach((host, refusedNs) -> {
+            if (drainedNs - refusedNs < 0) {
+                return;
+            }
+            Peer peer = peers.get(host);
+            if (peer == null || peer.sources.isEmpty()) {
+                lapses.add(new Lapse(host, ANY_WORKER, refusedNs, true));
+            } else {
+                peer.sources.forEach((number, source) -> lapses.add(new Lapse(host, number, source.heardNs, true)));
+                peer.sources.clear();
+                peer.lost = true;
+            }
+        });
+        lapses.forEach(lapse -> refusals.remove(lapse.host()));
+        return lapses;
     }
 
     /** Returns a lapse for each worker of a peer whose pulses have just timed out. */
@@ -208,7 +244,7 @@ public final class HostPulses {
             int before = lapses.size();
             peer.sources.forEach((number, source) -> {
                 if (nowNs - source.expiresNs >= 0) {
-                    lapses.add(new Lapse(host, number, source.heardNs));
+                    lapses.add(new Lapse(host, number, source.heardNs, false));
                 }
             });
             for (Lapse lapse : lapses.subList(before, lapses.size())) {

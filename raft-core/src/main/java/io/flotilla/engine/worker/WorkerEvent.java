@@ -59,6 +59,9 @@ public sealed interface WorkerEvent {
     /** A peer is unreachable. */
     record Unreachable(String hostId) implements WorkerEvent {}
 
+    /** A peer's connections have closed, and its address refuses new ones. */
+    record ConnectionRefused(String hostId) implements WorkerEvent {}
+
     /** The connection to a peer is up. */
     record Connected(String hostId) implements WorkerEvent {}
 

@@ -100,6 +100,39 @@ class RestartedReplicasTest {
         assertThat(fleet.ids()).noneMatch(group -> fleet.host(3).leader(group).isKnown());
     }
 
+    /** The rolled-back host has a better log than h3, and so would campaign as soon as h3 asks for its pre-vote. */
+    @Test
+    void rolledBackHostElectsNoLeaderBesideAStaleVoterThatCampaigns() {
+        letFirstHostLead();
+        fleet.crash(3);
+        fleet.ids().forEach(group -> fleet.await(fleet.propose(1, group, "x")));
+        stopAllAndRollBackFirstHost();
+        fleet.start(3);
+        fleet.stage.runFor(5_000);
+
+        fleet.start(1);
+        fleet.stage.runFor(950);
+
+        assertThat(fleet.ids()).noneMatch(group -> fleet.host(3).leader(group).isKnown());
+        fleet.start(2);
+        fleet.until(() -> fleet.host(1).status().contains("was rolled back"));
+    }
+
+    @Test
+    void restartedFollowersDoNotCampaignEarlyAfterARefusal() {
+        letFirstHostLead();
+        fleet.restart(2);
+        fleet.restart(3);
+        fleet.stage.runFor(PROMPT_MS);
+        assertThat(fleet.ids()).allMatch(group -> fleet.host(2).leader(group).isKnown());
+
+        fleet.stage.kill("h1");
+        fleet.stage.runFor(450);
+
+        assertThat(fleet.ids()).noneMatch(group -> fleet.host(2).leader(group).isKnown());
+        fleet.ids().forEach(group -> fleet.await(fleet.propose(3, group, "x")));
+    }
+
     private void stopAllAndRollBackFirstHost() {
         fleet.stage.waive(Invariant.RECOVERY);
         fleet.crash(3);

@@ -47,6 +47,7 @@ enum Action {
     DECLINE,
     CUT_LINK,
     CUT_ONE_WAY,
+    REFUSE,
     LOSE_FRAMES,
     HANG_WORKER,
     ISOLATE,

@@ -130,6 +130,21 @@ final class Faults {
         }
     }
 
+    /** Connections of a live host are reset and refused: with one peer or several, in one direction or both. */
+    void refuse(FleetHost host, long ms) {
+        for (FleetHost other : cluster.sample(cluster.hosts, 1 + cluster.numbers.below(cluster.hosts.size()))) {
+            if (other != host) {
+                boolean both = cluster.numbers.chance(70);
+                cluster.log("refuse " + other + (both ? "-" : ">") + host + " for " + ms + " ms");
+                cluster.reach("connections refused");
+                cluster.stage.refuse(other.id, host.id, ms);
+                if (both) {
+                    cluster.stage.refuse(host.id, other.id, ms);
+                }
+            }
+        }
+    }
+
     void isolate(FleetHost host, long ms) {
         cluster.hosts.forEach(other -> cut(host, other, ms));
     }
@@ -152,11 +167,12 @@ final class Faults {
     /** A fault that hits a group in the middle of an operation. */
     void interrupt(GroupModel group) {
         FleetHost leader = cluster.leaderOrAny(group);
-        switch ((int) cluster.numbers.below(6)) {
+        switch ((int) cluster.numbers.below(7)) {
             case 0 -> crash(leader);
             case 1 -> isolate(leader, drawMs());
             case 2, 4 -> holdData(otherMember(group, leader), drawMs());
             case 3 -> close(cluster.pick(cluster.hosts));
+            case 5 -> refuse(leader, drawMs());
             default -> cut(leader, otherMember(group, leader), drawMs());
         }
     }

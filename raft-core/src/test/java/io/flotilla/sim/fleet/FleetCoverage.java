@@ -34,6 +34,7 @@ public final class FleetCoverage {
             "update threw once",
             "compressed block stored",
             "configure succeeded",
+            "connections refused",
             "create succeeded",
             "createOnHosts succeeded",
             "default proposal applied",

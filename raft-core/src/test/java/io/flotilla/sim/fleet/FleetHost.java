@@ -246,7 +246,11 @@ final class FleetHost implements Caller {
     }
 
     private void endProcess() {
-        cluster.stage.crash(id);
+        if (cluster.numbers.chance(50)) {
+            cluster.stage.kill(id);
+        } else {
+            cluster.stage.crash(id);
+        }
         node = null;
         process++;
         pending.clear();

@@ -159,6 +159,7 @@ final class Generator {
             case DECLINE -> application.declineUntilMs = faults.breakApplication(host, action);
             case CUT_LINK -> faults.cut(host, cluster.pick(cluster.hosts), faults.drawMs());
             case CUT_ONE_WAY -> faults.cutOneWay(host, cluster.pick(cluster.hosts), faults.drawMs());
+            case REFUSE -> faults.refuse(host, faults.drawMs());
             case LOSE_FRAMES -> faults.loseFrames(host, cluster.pick(cluster.hosts), faults.drawMs());
             case HANG_WORKER -> host.hangWorker(faults.drawMs() / 3);
             case ISOLATE -> faults.isolate(host, faults.drawMs());

@@ -25,9 +25,9 @@ enum Theme {
     /** The application's bugs and upgrades. */
     APPLICATION(Action.REBUILD, Action.REQUIRE_VERSION, Action.CHANGE_BUILD, Action.THROW_ONCE, Action.THROW_ALWAYS),
     /** One group under {@link QuorumShifts}, and few other actions. */
-    LEASES(Action.SNAPSHOT),
+    LEASES(Action.SNAPSHOT, Action.REFUSE),
     /** Many groups that hibernate between short bursts of requests. */
-    IDLE(Action.CUT_LINK, Action.LOSE_FRAMES, Action.TRANSFER);
+    IDLE(Action.CUT_LINK, Action.REFUSE, Action.LOSE_FRAMES, Action.TRANSFER);
 
     @SuppressWarnings("ImmutableEnumChecker") // an unmodifiable list
     final List<Action> frequent;

@@ -46,6 +46,8 @@ final class Endpoint implements Transport {
     /** Whether the process has closed this endpoint, and has not just crashed. */
     private boolean closedCleanly;
 
+    /** Whether the process has ended on a machine that still runs, and so resets and refuses its connections. */
+    private boolean portClosed;
     /** The listen address. */
     private final String address;
     /** The peer addresses; null if hosts are found by number. */
@@ -86,6 +88,9 @@ final class Endpoint implements Transport {
 
         @Nullable
         Endpoint connectedTo;
+        /** The other end of the last connection; null once a refusal has been reported. */
+        @Nullable
+        Endpoint unreported;
         /** The connection's generation. Frames of an earlier one are dropped. */
         long connection;
 
@@ -347,6 +352,12 @@ final class Endpoint implements Transport {
     @Override
     public void close() {
         closedCleanly |= !closed;
+        kill();
+    }
+
+    /** As {@link #vanish}, but the machine still runs, so peers find the port closed. */
+    void kill() {
+        portClosed |= !closed;
         vanish();
     }
 
@@ -380,9 +391,9 @@ final class Endpoint implements Transport {
             return;
         }
         long connection = lane.connection;
-        // A clean close sends a FIN, so only a crash or a cut link leaves the connection half open.
-        boolean announced = gone.closedCleanly
-                && !network.between(lane.target, host.index()).isCut(world.nowNs());
+        // A machine that runs sends a FIN, so only a power failure or a cut link leaves the connection half open.
+        boolean announced =
+                gone.portClosed && !network.between(lane.target, host.index()).isCut(world.nowNs());
         world.after(announced ? 0 : noticeNs, () -> {
             if (lane.connection == connection) {
                 lose(lane.target, "closed by the other side");
@@ -425,7 +436,10 @@ final class Endpoint implements Transport {
         boolean stray = network.between(host.index(), lane.target).takeStray();
         Endpoint other = network.listening(stray ? (lane.target + 1) % lanes.length : lane.target);
         long now = world.nowNs();
+        boolean refused = network.between(host.index(), lane.target).refuses(now);
+        reportRefusal(lane, refused);
         if (other == null
+                || refused
                 || !knows(other)
                 || network.between(host.index(), lane.target).isCut(now)
                 || network.between(lane.target, host.index()).isCut(now)
@@ -451,7 +465,26 @@ final class Endpoint implements Transport {
             return;
         }
         lane.connectedTo = other;
+        lane.unreported = other;
         requireListener().onConnected(target);
+    }
+
+    /** Follows the contract of {@link TransportListener#onConnectionRefused}. */
+    private void reportRefusal(Lane lane, boolean linkRefuses) {
+        Endpoint former = lane.unreported;
+        long now = world.nowNs();
+        if (former == null
+                || !knows(former)
+                || host.pausedUntilNs() > now
+                || network.between(host.index(), lane.target).isCut(now)
+                || network.between(lane.target, host.index()).isCut(now)) {
+            return;
+        }
+        Endpoint present = network.listening(lane.target);
+        if (present == null ? former.portClosed : linkRefuses && !present.reaches(host)) {
+            lane.unreported = null;
+            requireListener().onConnectionRefused(SimHost.nameOf(lane.target));
+        }
     }
 
     /**

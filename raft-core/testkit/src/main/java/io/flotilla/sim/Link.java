@@ -7,6 +7,7 @@ public final class Link {
     long blackHoleUntilNs;
     long carriedBytes;
     private long dataHeldUntilNs;
+    private long refusedUntilNs;
     private long lossUntilNs;
     private long lossPercent;
     private long doublesUntilNs;
@@ -43,6 +44,15 @@ public final class Link {
 
     boolean holdsData(long nowNs) {
         return nowNs < dataHeldUntilNs;
+    }
+
+    /** Refuses new connections, although the receiver may be alive. An open connection stays. */
+    void refuse(long untilNs) {
+        refusedUntilNs = Math.max(refusedUntilNs, untilNs);
+    }
+
+    boolean refuses(long nowNs) {
+        return nowNs < refusedUntilNs;
     }
 
     /** Drops frames silently, as on a half-open connection. */
@@ -156,6 +166,7 @@ public final class Link {
         clogUntilNs = 0;
         blackHoleUntilNs = 0;
         dataHeldUntilNs = 0;
+        refusedUntilNs = 0;
         lossUntilNs = 0;
         doublesUntilNs = 0;
         disorderUntilNs = 0;

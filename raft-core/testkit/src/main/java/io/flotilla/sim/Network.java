@@ -112,6 +112,12 @@ public final class Network {
         return endpoint != null && endpoint.lose((int) to - 1, "reset");
     }
 
+    /** Resets the connection from one host to another, and refuses new ones until then, as a firewall can. */
+    public void refuse(long from, long to, long untilNs) {
+        link(from, to).refuse(untilNs);
+        reset(from, to);
+    }
+
     /** Sends a forged frame over the connection between two hosts, if there is one. */
     public void forge(long from, long to, FrameParts frame) {
         Endpoint endpoint = endpoints[(int) from - 1];

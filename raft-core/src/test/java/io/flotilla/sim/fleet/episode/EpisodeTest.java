@@ -85,6 +85,11 @@ class EpisodeTest {
     }
 
     @Test
+    void refusalsDeposeOnlyLeadersThatAreGone() {
+        forEachSeed(4 * SEEDS, RefusedConnections::run);
+    }
+
+    @Test
     void logStaysWithinItsBudgetWithAHostDown() {
         forEachSeed(4 * SEEDS, AbsentHost::run);
     }

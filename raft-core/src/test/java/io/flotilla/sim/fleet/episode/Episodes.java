@@ -45,6 +45,7 @@ public final class Episodes {
             new Row(4, 2, single("edited initial members", EditedMembers::run)),
             new Row(4, 1, single("a rolling restart", RollingRestart::run)),
             new Row(4, 2, single("returning hosts", ReturningHosts::run)),
+            new Row(2, 1, single("refused connections", RefusedConnections::run)),
             new Row(4, 3, single("an absent host", AbsentHost::run)),
             new Row(8, 6, List.of(new Entry("episode with a restored cluster", RestoredCluster::run))),
             new Row(8, 7, kinds(LinkEpisode.Kind.values(), LinkEpisode::run)),

@@ -86,6 +86,7 @@ public enum Invariant {
     DRAINED_HOST_NOT_NEEDED(
             "after a successful drain and the stop of that host, every group with a majority elects a leader"),
     FAULT_CONTAINED("one faulty host or stuck move does not stop groups that have a healthy quorum"),
+    PROMPT_FAILOVER("refused connections depose no leader that a quorum hears, and a dead one before any timeout"),
     HONEST_HEALTH("health reports a host that cannot serve, and a move that cannot proceed, with the reason"),
     DIRECTORIES_WHOLE(
             "a directory state machine counts every write once through faults at any step, and no file is left over"),

@@ -52,7 +52,8 @@ public final class Faults {
             HostFaults.WIPE_FOUNDER,
             MemberFaults.RECONFIGURE,
             MemberFaults.CHANGE_MEMBER,
-            HostFaults.ROLL_BACK);
+            HostFaults.ROLL_BACK,
+            LinkFaults.REFUSE);
 
     private Faults() {}
 

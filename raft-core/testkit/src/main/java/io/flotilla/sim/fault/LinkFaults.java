@@ -73,6 +73,10 @@ final class LinkFaults {
         return true;
     });
 
+    /** Resets the connections between two live hosts, and refuses new ones: in one direction, or in both. */
+    static final SimpleFault REFUSE =
+            SimpleFault.link("refuse", LinkFaults::refuse, new Parameter("directions", 1, 2), Parameter.ms(10, 3000));
+
     private LinkFaults() {}
 
     /** A fault that changes a link's state at once. */
@@ -92,6 +96,15 @@ final class LinkFaults {
 
     private static boolean isMessageByMessage(Shape shape) {
         return !shape.is(Setting.TCP);
+    }
+
+    private static boolean refuse(World world, long from, long to, long[] own) {
+        long untilNs = world.nowNs() + own[1] * Faults.MS;
+        world.network().refuse(from, to, untilNs);
+        if (own[0] == 2) {
+            world.network().refuse(to, from, untilNs);
+        }
+        return true;
     }
 
     private static boolean halfOpen(World world, long from, long to, long[] own) {

@@ -165,4 +165,9 @@ public class FaultyTransport implements Transport, TransportListener {
     public void onUnreachable(String hostId) {
         process().onUnreachable(hostId);
     }
+
+    @Override
+    public void onConnectionRefused(String hostId) {
+        process().onConnectionRefused(hostId);
+    }
 }
