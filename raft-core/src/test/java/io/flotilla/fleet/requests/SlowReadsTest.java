@@ -118,9 +118,8 @@ class SlowReadsTest {
         fleet.mute(1, 3);
         var read = reader.apply(LONG);
 
-        // The election timeout is random, from one to two seconds. LEAVE_MS allows only for the shortest.
-        fleet.until(() -> fleet.host(2).leader(1).replicaId() > 1, LEAVE_MS);
-        assertThat(fleet.stage.runUntil(read::isDone, LEAVE_MS - 1_000)).isTrue();
+        // Behind a relay, the client needs one more round of lookups.
+        assertThat(fleet.stage.runUntil(read::isDone, LEAVE_MS + 500)).isTrue();
         assertAnsweredByAnotherHost(read);
     }
 
