@@ -11,6 +11,7 @@
 # benchmark.sh busy [--groups=2000]: keeps groups on RocksDB busy on three processes, then kills one; one JSON line.
 #   --machine=shared keeps all groups of a host in one database. --starts times the first start and a restart instead.
 #   --kill-all kills all three hosts after the load.
+# benchmark.sh failover [--groups=10 --fault=KILL|SILENCE|PAUSE]: times a client's writes after a host process is lost; one JSON line.
 # benchmark.sh soak [--seconds=900]: a long run in which a host fails and returns; one JSON line per interval, and a chart.
 # benchmark.sh timers [--groups=100000]: measures the idle cost of timers and how late they fire; one JSON line.
 # benchmark.sh subscribe [--seconds=8]: measures how far a subscriber on a follower is behind the proposer; one JSON line.
@@ -52,6 +53,7 @@ case "${1:-}" in
   scale) shift; main=ScaleBench ;;
   overload) shift; main=OverloadBench ;;
   busy) shift; main=BusyBench ;;
+  failover) shift; main=FailoverBench ;;
   soak) shift; main=SoakBench ;;
   timers) shift; main=TimerBench ;;
   subscribe) shift; main=SubscribeBench ;;

@@ -71,6 +71,8 @@ unfit() {
     kv-*:* | store-*:* | orders-*:* | *:etcd | *:rheakv | *:postgres) echo "$other_kind"; return ;; # a library and a key-value store have no row in common
   esac
   case $workload:$system in
+    failover-*:default | failover-*:jraft | failover-*:pebble) ;;
+    failover-*:*) echo "$other_kind"; return ;;
     busy:default | busy:rocksdb) return ;;
     busy:pebble-disk) needs_go dragonboat; return ;;
     busy:pebble | busy:tan) workload=write ;;
@@ -214,6 +216,17 @@ run_busy() {
     "$here/benchmark.sh" busy --kill-all --machine="$1" --groups="$2" --warmup="$warmup" --seconds="$seconds"
 }
 
+# run_failover SYSTEM WORKLOAD GROUPS
+run_failover() {
+  local host=()
+  case $1 in
+    jraft) "$peers" jraft-host build; host=("$peers" jraft-host) ;;
+    pebble) "$peers" dragonboat-host build; host=("$peers" dragonboat-host) ;;
+  esac
+  HEAP=512m JOPTS=${JOPTS-$few_cores} "$here/benchmark.sh" failover "--fault=$(tr a-z A-Z <<<"${2#failover-}")" --groups="$3" \
+    --warmup="$warmup" -- ${host[@]+"${host[@]}"}
+}
+
 defaults=(--apply-with-step=false --apply-workers=2 --machine=memory)
 run_default() { if [ "$1" = busy ]; then run_busy memory "$2"; else run_flotilla "$@" "${defaults[@]}"; fi; }
 run_rocksdb() { run_busy shared "$2"; }
@@ -253,7 +266,9 @@ measure() {
   local row=$1 run=$2 system=$3 line
   local -a what
   what=("$(cell "$row" 2)" "$(cell "$row" 3)" "$(cell "$row" 4)" "$(cell "$row" 5)")
-  line=$("run_$system" "${what[@]}" 2>"$module/target/compare.err" | grep '^{' | tail -n 1) || true
+  local run_it=("run_$system")
+  [[ ${what[0]} != failover-* ]] || run_it=(run_failover "$system")
+  line=$("${run_it[@]}" "${what[@]}" 2>"$module/target/compare.err" | grep '^{' | tail -n 1) || true
   if [ -z "$line" ]; then
     say "  $system printed no result:"
     tail -n 5 "$module/target/compare.err" >&2
@@ -326,7 +341,7 @@ compare_on_one_cluster() {
   for row in "$@"; do mv "$results/$row.jsonl.new" "$results/$row.jsonl"; done
 }
 
-figures() { grep -oE '"(ops_per_s|p50_us|p99_us|cpu_us_per_op|cpu_pct_of_one_core|all_leaders_ms|restart_s|errors|failed)":("[^"]*"|[^,}]*)' | tr '\n' ' ' | sed 's/^/  /;s/$/\n/' || true; }
+figures() { grep -oE '"(ops_per_s|p50_us|p99_us|cpu_us_per_op|cpu_pct_of_one_core|all_leaders_ms|restart_s|failover_ms|errors|failed)":("[^"]*"|[^,}]*)' | tr '\n' ' ' | sed 's/^/  /;s/$/\n/' || true; }
 
 table() {
   local page=()

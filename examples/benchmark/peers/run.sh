@@ -3,6 +3,7 @@
 #   run.sh jraft|ratis|aeron write|read [--groups= --payload= --window= --warmup= --seconds=]   needs JDK 17 and Maven
 #   run.sh rheakv build|server|client ...                    one process of the store- rows; needs the same
 #   run.sh dragonboat [--workload= --store= --groups= ...]   needs Go, like the next three
+#   run.sh jraft-host|dragonboat-host build|ARGUMENTS        one process of the failover- rows; see FailoverBench
 #   run.sh kvload [--system= --addresses= ...]               the clients of the kv- rows
 #   run.sh storeload [--addresses= ...]                      etcd's client in the store- rows
 #   run.sh etcd [etcd's flags]                               one etcd member
@@ -48,6 +49,16 @@ case ${1:-} in
     # Its serializer sets the fields of the JDK's classes.
     exec "${jvm[@]}" --add-opens=java.base/java.lang=ALL-UNNAMED --add-opens=java.base/java.util=ALL-UNNAMED \
       "-Duser.home=$peers/target" io.flotilla.example.benchmark.RheaStore "${@:2}" ;;
+  jraft-host)
+    use_drivers
+    [ "${2:-}" != build ] || exit 0
+    exec "${jvm[@]}" "-Duser.home=$peers/target" io.flotilla.example.benchmark.JRaftHost "${@:2}" ;;
+  dragonboat-host)
+    [ "${2:-}" != build ] || { build_with_go dragonboat; exit 0; }
+    mkdir -p "$3"
+    cd "$3"
+    cp "$peers/dragonboat/small-queues.json" dragonboat-soft-settings.json
+    exec "$peers/target/dragonboat" --workload=failover "--dir=$3" "--groups=$4" "$2" "${@:5}" ;;
   storeload)
     build_with_go storeload kvload/storeload
     exec "$peers/target/storeload" "${@:2}" ;;
@@ -62,6 +73,6 @@ case ${1:-} in
     build_with_go "$1"
     exec "$peers/target/$1" "${@:2}" ;;
   *)
-    sed -n '2,9s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
+    sed -n '2,10s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
     exit 2 ;;
 esac

@@ -30,7 +30,7 @@ const (
 )
 
 var (
-	workload  = flag.String("workload", "write", "write, read or idle")
+	workload  = flag.String("workload", "write", "write, read, idle, or failover for one host of that benchmark")
 	store     = flag.String("store", "pebble", "the log store: pebble or tan")
 	groups    = flag.Int("groups", 48, "shards")
 	payload   = flag.Int("payload", 16, "bytes of a proposal")
@@ -82,6 +82,8 @@ func tickMs() uint64 {
 		return *tick
 	case *workload == "idle":
 		return 50
+	case *workload == "failover" && *groups >= 500:
+		return 100 // the longest tick that allows an election timeout of 1 s
 	case *groups >= 5000:
 		return 1000
 	case *groups >= 2000:
@@ -92,30 +94,34 @@ func tickMs() uint64 {
 	return 5
 }
 
+func newHost(replica uint64, address string) *dragonboat.NodeHost {
+	settings := config.NodeHostConfig{
+		NodeHostDir:    filepath.Join(*directory, fmt.Sprint(replica)),
+		RTTMillisecond: tickMs(),
+		RaftAddress:    address,
+	}
+	settings.Expert.Engine = config.EngineConfig{
+		ExecShards: workers, CommitShards: workers, ApplyShards: workers, SnapshotShards: 8, CloseShards: 4,
+	}
+	settings.Expert.LogDB = config.GetDefaultLogDBConfig()
+	if *workload == "idle" {
+		settings.Expert.LogDB = config.GetTinyMemLogDBConfig()
+	}
+	settings.Expert.LogDB.Shards = workers
+	if *store == "tan" {
+		settings.Expert.LogDBFactory = tan.Factory
+	}
+	host, err := dragonboat.NewNodeHost(settings)
+	check(err)
+	return host
+}
+
 func startHosts() []*dragonboat.NodeHost {
 	members := map[uint64]dragonboat.Target{}
 	var hosts []*dragonboat.NodeHost
 	for replica := uint64(1); replica <= replicas; replica++ {
 		members[replica] = fmt.Sprintf("127.0.0.1:%d", firstPort+replica)
-		settings := config.NodeHostConfig{
-			NodeHostDir:    filepath.Join(*directory, fmt.Sprint(replica)),
-			RTTMillisecond: tickMs(),
-			RaftAddress:    members[replica],
-		}
-		settings.Expert.Engine = config.EngineConfig{
-			ExecShards: workers, CommitShards: workers, ApplyShards: workers, SnapshotShards: 8, CloseShards: 4,
-		}
-		settings.Expert.LogDB = config.GetDefaultLogDBConfig()
-		if *workload == "idle" {
-			settings.Expert.LogDB = config.GetTinyMemLogDBConfig()
-		}
-		settings.Expert.LogDB.Shards = workers
-		if *store == "tan" {
-			settings.Expert.LogDBFactory = tan.Factory
-		}
-		host, err := dragonboat.NewNodeHost(settings)
-		check(err)
-		hosts = append(hosts, host)
+		hosts = append(hosts, newHost(replica, members[replica]))
 	}
 	var running sync.WaitGroup
 	for i, host := range hosts {
@@ -183,6 +189,10 @@ func main() {
 	for _, name := range []string{"raft", "rsm", "transport", "dragonboat", "logdb", "grpc", "tan", "config", "settings",
 		"raftpb", "pebblekv", "registry", "server", "gossip", "utils"} {
 		logger.GetLogger(name).SetLevel(logger.CRITICAL)
+	}
+	if *workload == "failover" {
+		serveFailover(flag.Args())
+		return
 	}
 	began := time.Now()
 	hosts := startHosts()

@@ -10,6 +10,7 @@ enum Metric {
     CPU("cpu", "cpu_us_per_op", "CPU per op", false, Unit.MICROS_OF_CPU),
     ALLOC("alloc", "alloc_bytes_per_op", "allocated per op", false, Unit.BYTES),
     LEADERS("leaders", "all_leaders_ms", "all leaders after", false, Unit.MILLIS),
+    FAILOVER("failover", "failover_ms", "all groups write again after", false, Unit.MILLIS),
     RESTART("restart", "restart_s", "restart", false, Unit.SECONDS),
     THREADS("threads", "threads", "threads", false, Unit.COUNT),
     HEAP("heap", "heap_kb_per_group_replica", "heap per replica", false, Unit.KILOBYTES),

@@ -38,7 +38,7 @@ final class JRaftCluster implements Target {
     private final Node[][] nodes;
     private final Counter[][] counters;
 
-    private static final class Counter extends StateMachineAdapter {
+    static final class Counter extends StateMachineAdapter {
         final AtomicLong applied = new AtomicLong();
 
         @Override
@@ -75,7 +75,7 @@ final class JRaftCluster implements Target {
             server.init(null);
             for (int group = 0; group < options.groups; group++) {
                 counters[group][replica] = new Counter();
-                NodeOptions settings = settings(options.directory.resolve(replica + "-" + group));
+                NodeOptions settings = settings(options.directory.resolve(replica + "-" + group), peers);
                 settings.setFsm(counters[group][replica]);
                 nodes[group][replica] =
                         new RaftGroupService("g" + group, peers.get(replica), settings, server, true).start(false);
@@ -83,7 +83,7 @@ final class JRaftCluster implements Target {
         }
     }
 
-    private NodeOptions settings(Path directory) throws IOException {
+    static NodeOptions settings(Path directory, List<PeerId> peers) throws IOException {
         Files.createDirectories(directory);
         RaftOptions raft = new RaftOptions();
         raft.setSync(true);
