@@ -9,10 +9,14 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Refuses to open a database before the process runs out of file descriptors, which would fail the flushes of all
- * groups, and new connections. Thread safe.
+ * Shares the process's file descriptors among the table files of the databases. Refuses to open a database before they
+ * run out, which would fail the flushes of all groups, and new connections. Thread safe.
  */
 final class Descriptors {
+    /** Each database may keep this many files open, however few descriptors the process has. */
+    static final int MIN_OPEN_FILES = 256;
+    /** RocksDB splits its limit evenly over 64 shards, which its tables fill unevenly. This also allows for growth. */
+    private static final int SLOTS_PER_TABLE = 4;
     /** A database has five descriptors at first, and about this many once it has table files. */
     private static final int PER_DATABASE = 8;
 
@@ -49,6 +53,35 @@ final class Descriptors {
             return new Descriptors(system::getMaxFileDescriptorCount, system::getOpenFileDescriptorCount, tableCounts);
         }
         return new Descriptors(() -> -1, () -> -1, tableCounts);
+    }
+
+    /**
+     * Returns how many files each database may keep open. A get from a table that is not open must read that table's
+     * index and filter again. The tables get at most half of the descriptors that nothing else uses.
+     *
+     * @param tables the number of table files of each database
+     * @param limits the present limit of each
+     */
+    int[] openFileLimits(int[] tables, int[] limits) {
+        long total = Arrays.stream(tables).asLongStream().sum();
+        boolean anyLarge = Arrays.stream(tables).anyMatch(count -> count * SLOTS_PER_TABLE > MIN_OPEN_FILES);
+        long budget = anyLarge ? budgetForTables(tables, limits) : 0;
+        return Arrays.stream(tables)
+                .map(count -> (int) Math.max(
+                        MIN_OPEN_FILES, Math.min((long) count * SLOTS_PER_TABLE, budget * count / Math.max(1, total))))
+                .toArray();
+    }
+
+    private long budgetForTables(int[] tables, int[] limits) {
+        long max = limit.getAsLong();
+        long used = open.getAsLong();
+        if (max < 0 || used < 0) {
+            return 0;
+        }
+        for (int i = 0; i < tables.length; i++) {
+            used -= Math.min(tables[i], limits[i]);
+        }
+        return Math.min(Integer.MAX_VALUE, (max - Math.max(0, used)) / 2);
     }
 
     /**

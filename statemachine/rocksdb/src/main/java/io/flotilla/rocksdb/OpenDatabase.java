@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.CompactionStyle;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.MutableColumnFamilyOptions;
+import org.rocksdb.MutableDBOptions;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -46,6 +47,10 @@ abstract class OpenDatabase implements AutoCloseable, Reclaimer.Owner {
     private final AtomicBoolean aborting = new AtomicBoolean();
     private final List<String> warnings;
     private final boolean compacts;
+    /** False if the application has set its own limit on open files. */
+    private final boolean adaptsOpenFiles;
+
+    private volatile int openFileLimit;
     private final long arenaBlockBytes;
     private final long fullMemtableBytes;
 
@@ -90,6 +95,8 @@ abstract class OpenDatabase implements AutoCloseable, Reclaimer.Owner {
         this.reclaimer = new Reclaimer(db, garbage, options.targetFileSizeBase(), this);
         this.compacts = !options.disableAutoCompactions() && options.compactionStyle() != CompactionStyle.FIFO;
 
+        this.openFileLimit = options.maxOpenFiles() < 0 ? Integer.MAX_VALUE : options.maxOpenFiles();
+        this.adaptsOpenFiles = openFileLimit == Descriptors.MIN_OPEN_FILES;
         // RocksDB applies the same minimum and the same default.
         this.fullMemtableBytes = Math.max(64 << 10, options.writeBufferSize());
         this.arenaBlockBytes =
@@ -248,6 +255,21 @@ abstract class OpenDatabase implements AutoCloseable, Reclaimer.Owner {
         int[] count = {0};
         whileOpen(() -> count[0] = (int) db.getColumnFamilyMetaData().fileCount());
         return count[0];
+    }
+
+    int openFileLimit() {
+        return openFileLimit;
+    }
+
+    /** Ignores a small change, because RocksDB writes a file for each. Called by one thread at a time. */
+    void limitOpenFiles(int limit) {
+        if (adaptsOpenFiles && Math.abs(limit - openFileLimit) > openFileLimit / 8) {
+            whileOpen(() -> {
+                db.setDBOptions(
+                        MutableDBOptions.builder().setMaxOpenFiles(limit).build());
+                openFileLimit = limit;
+            });
+        }
     }
 
     /** Whether a write would now wait for a flush or a compaction. Thread safe. */

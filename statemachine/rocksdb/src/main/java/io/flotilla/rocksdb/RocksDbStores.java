@@ -50,7 +50,6 @@ public final class RocksDbStores implements AutoCloseable {
     private static final long FILE_BUFFER_BYTES = 64 << 10;
 
     private static final int MAX_BACKGROUND_JOBS = 16;
-    private static final int MAX_OPEN_FILES = 256;
     private static final int BLOOM_BITS_PER_KEY = 10;
     private static final long INFO_LOG_BYTES = 1 << 20;
 
@@ -133,7 +132,7 @@ public final class RocksDbStores implements AutoCloseable {
         this.statistics =
                 new Statistics(EnumSet.complementOf(EnumSet.of(HistogramType.FLUSH_TIME))); // times only flushes
         this.disk = disk;
-        this.spaceWatch = new SpaceWatch(memtableLimit::databases, disk);
+        this.spaceWatch = new SpaceWatch(memtableLimit::databases, disk, descriptors);
     }
 
     private static long defaultRowCacheBytes(long memoryBytes) {
@@ -143,6 +142,11 @@ public final class RocksDbStores implements AutoCloseable {
     /** See {@link SpaceWatch#reclaim}. */
     void reclaim() {
         spaceWatch.reclaim();
+    }
+
+    /** See {@link SpaceWatch#shareDescriptors}. */
+    void shareDescriptors() {
+        spaceWatch.shareDescriptors();
     }
 
     /** Does at once what a timer does twice a second. */
@@ -279,7 +283,7 @@ public final class RocksDbStores implements AutoCloseable {
                 .setArenaBlockSize(ARENA_BLOCK_BYTES)
                 .setCompressionType(CompressionType.LZ4_COMPRESSION)
                 .setMaxBackgroundJobs(backgroundJobs(Runtime.getRuntime().availableProcessors()))
-                .setMaxOpenFiles(MAX_OPEN_FILES)
+                .setMaxOpenFiles(Descriptors.MIN_OPEN_FILES) // raised as the database grows
                 .setMaxFileOpeningThreads(1) // the default starts 15 threads for each database
                 .setAllowFAllocate(false) // each WAL would reserve the size of a memtable
                 .setBytesPerSync(1 << 20) // a large sync would delay the Raft log's

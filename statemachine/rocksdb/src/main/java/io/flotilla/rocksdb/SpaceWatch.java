@@ -11,8 +11,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * The background threads of a host's databases: they keep compactions within the disk, give space back, and build
- * filters.
+ * The background threads of a host's databases: they keep compactions within the disk, give space back, build
+ * filters, and share the file descriptors.
  */
 final class SpaceWatch implements AutoCloseable {
     private static final long MEASURE_MS = 100;
@@ -20,9 +20,11 @@ final class SpaceWatch implements AutoCloseable {
     private static final long FILTER_MS = 500;
     private static final long RELIEVE_MS = 1_000;
     private static final long RECLAIM_MS = 5_000;
+    private static final long DESCRIPTORS_MS = 5_000;
 
     private final Supplier<List<OpenDatabase>> databases;
     private final Supplier<Disk> disk;
+    private final Descriptors descriptors;
     private final ScheduledExecutorService watcher =
             Executors.newSingleThreadScheduledExecutor(daemons("rocksdb-disk"));
     /** One thread, so that these compactions need little spare disk and one core. */
@@ -39,13 +41,15 @@ final class SpaceWatch implements AutoCloseable {
     private long measurements;
     private long limitedRoomBytes;
 
-    SpaceWatch(Supplier<List<OpenDatabase>> databases, Supplier<Disk> disk) {
+    SpaceWatch(Supplier<List<OpenDatabase>> databases, Supplier<Disk> disk, Descriptors descriptors) {
+        this.descriptors = descriptors;
         this.databases = databases;
         this.disk = disk;
         repeat(watcher, MEASURE_MS, this::measure);
         repeat(reclaimer, RELIEVE_MS, () -> forEach(OpenDatabase::relieve));
         repeat(reclaimer, RECLAIM_MS, this::reclaim);
         repeat(filters, FILTER_MS, this::buildFilters);
+        repeat(filters, DESCRIPTORS_MS, this::shareDescriptors);
     }
 
     private static void repeat(ScheduledExecutorService thread, long periodMs, Runnable task) {
@@ -82,6 +86,17 @@ final class SpaceWatch implements AutoCloseable {
     /** Blocks. */
     synchronized void buildFilters() {
         forEach(OpenDatabase::buildFilter);
+    }
+
+    /** Adapts each database's limit on open files to its tables. Blocks. */
+    synchronized void shareDescriptors() {
+        List<OpenDatabase> all = databases.get();
+        int[] limits = descriptors.openFileLimits(
+                all.stream().mapToInt(OpenDatabase::tableCount).toArray(),
+                all.stream().mapToInt(OpenDatabase::openFileLimit).toArray());
+        for (int i = 0; i < limits.length; i++) {
+            all.get(i).limitOpenFiles(limits[i]);
+        }
     }
 
     private void forEach(Consumer<OpenDatabase> work) {

@@ -63,6 +63,33 @@ class DescriptorsTest {
     }
 
     @Test
+    void largeDatabaseKeepsAllItsTablesOpen() {
+        assertThat(descriptors.openFileLimits(new int[] {400, 3}, new int[] {256, 256}))
+                .containsExactly(1_600, 256);
+    }
+
+    @Test
+    void tablesShareHalfOfTheDescriptorsThatNothingElseUses() {
+        int[] tables = {6_000, 2_000};
+        used = 96 + 512;
+        int[] limits = descriptors.openFileLimits(tables, new int[] {256, 256});
+        assertThat(limits).containsExactly(1_500, 500);
+
+        used = 96 + 2_000;
+        assertThat(descriptors.openFileLimits(tables, limits)).containsExactly(limits);
+
+        used += 1_600; // connections
+        assertThat(descriptors.openFileLimits(tables, limits)).containsExactly(900, 300);
+    }
+
+    @Test
+    void smallDatabasesNeedNoCountOfDescriptors() {
+        assertThat(descriptors.openFileLimits(new int[] {0, 64}, new int[] {256, 256}))
+                .containsOnly(256);
+        assertThat(counts).isZero();
+    }
+
+    @Test
     void unknownLimitRefusesNothing() {
         assertThat(catchThrowable(
                         () -> new Descriptors(() -> -1, () -> -1, () -> new int[10_000]).require(DIRECTORY, true)))
