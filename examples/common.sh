@@ -7,6 +7,9 @@ read -r -a flags < <(sed -n 's:.*<flotilla.jvm.flags>\(.*\)</flotilla.jvm.flags>
 # Limits inlining, so that a server on few cores is warm sooner. The deployment files have the same flags.
 few_cores='-XX:MaxInlineLevel=5 -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000'
 
+# By default glibc keeps freed memory in up to eight arenas for each core, beyond every limit that is set.
+export MALLOC_ARENA_MAX=${MALLOC_ARENA_MAX:-2}
+
 # Java decodes its arguments by the locale. macOS has no C.UTF-8, and always uses UTF-8.
 use_utf8() { [ "$(uname)" = Darwin ] || [ "$(locale charmap 2>/dev/null)" = UTF-8 ] || export LC_ALL=C.UTF-8; }
 

@@ -9,6 +9,8 @@ COPY deploy/dns.security /opt/orders/dns.security
 COPY flotilla-0.13.0 /opt/flotilla
 RUN mkdir /data && chown 10001:10001 /data
 ENV PATH=/opt/flotilla/bin:$PATH
+# By default glibc keeps freed memory in up to eight arenas for each core, beyond every limit that is set.
+ENV MALLOC_ARENA_MAX=2
 USER 10001:10001
 VOLUME /data
 EXPOSE 7001 7100
