@@ -36,15 +36,15 @@
 
     <!-- The library runs on both. The starter, the tutorials and their tests choose the first, which needs no JVM flag. -->
     <agrona1.version>1.23.1</agrona1.version>
-    <agrona2.version>2.6.0</agrona2.version>
+    <agrona2.version>2.6.1</agrona2.version>
     <agrona.version>${agrona2.version}</agrona.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <netty.version>4.2.21.Final</netty.version>
+    <netty.version>4.2.22.Final</netty.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <!-- Never below 0.9.2: earlier releases let a buffer be collected while native code reads it. -->
     <lmdbjava.version>0.9.3</lmdbjava.version>
     <libthrift.version>0.25.0</libthrift.version>
-    <logback.version>1.6.8</logback.version>
+    <logback.version>1.6.10</logback.version>
     <jspecify.version>1.0.1</jspecify.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <gson.version>2.15.0</gson.version>
@@ -56,17 +56,17 @@
     <spring6.version>6.2.19</spring6.version>
     <spring-boot4.version>4.2.0</spring-boot4.version>
     <picocli.version>4.7.7</picocli.version>
-    <micrometer.version>1.18.0</micrometer.version>
+    <micrometer.version>1.18.1</micrometer.version>
     <prometheus.version>1.10.0</prometheus.version>
     <jmh.version>1.37</jmh.version>
-    <rocksdb.version>11.8.1</rocksdb.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
 
     <junit.version>5.14.4</junit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
+    <awaitility.version>4.4.1</awaitility.version>
     <!-- Pinned: later releases of jqwik print text into test output that is not meant for people. Do not update. -->
     <jqwik.version>1.9.3</jqwik.version>
-    <archunit.version>1.5.0</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <jazzer.version>0.30.0</jazzer.version>
     <!-- Compares what threads did at once with every order of it: the only proof of our own racy structures that does not hang on luck alone. -->
     <lincheck.version>2.39</lincheck.version>
@@ -126,7 +126,7 @@
       <!-- Agrona: buffers, queues, agents, primitive collections. -->
       <dependency><groupId>org.agrona</groupId><artifactId>agrona</artifactId><version>${agrona.version}</version></dependency>
       <!-- lz4-java: the maintained LZ4 library. Only its bounds-checked pure Java code is loaded. -->
-      <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>1.14.1</version></dependency>
+      <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>1.17.1</version></dependency>
       <!-- slf4j: the logging facade; the user chooses what is behind it. -->
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>
       <!-- lmdbjava: the transactional map that carries the journal. -->

@@ -10,7 +10,7 @@
  * <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-core</artifactId>
  *   <version>0.13.0</version><type>test-jar</type><scope>test</scope></dependency>
  * <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId>
- *   <version>1.6.8</version><scope>test</scope></dependency>
+ *   <version>1.6.10</version><scope>test</scope></dependency>
  * }</pre>
  */
 @NullMarked
