@@ -67,6 +67,15 @@ final class Failover {
     }
 
     /**
+     * Whether an awake replica must not sleep through this lapse. Asleep, it would leave a pre-vote unanswered, or
+     * campaign at its next request although another voter goes first.
+     */
+    boolean needsAwake(Replica replica, Lapse lapse) {
+        return lapse.host().equals(leaderHost(replica))
+                && (lapse.refused() || replica.sleep().heldPreVote(timers.protocolNowNs()) != null);
+    }
+
+    /**
      * Lets a replica without a leader campaign if it must refuse this pre-vote, because the sender will likely lose. A
      * follower ignores the pre-vote, and keeps it: the sender may only be the first to notice that the leader is lost.
      */
@@ -115,7 +124,7 @@ final class Failover {
             forgetLeader(replica, silence.host());
         } else if (wait instanceof ForCandidate candidate && drainedNs() - candidate.untilNs() >= 0) {
             waiting.remove(replica);
-            campaign(replica);
+            campaign(replica, false);
         } else {
             return false;
         }
@@ -141,7 +150,7 @@ final class Failover {
     private boolean isOver(Replica replica, ForSilence wait) {
         if (replica.sleep().awaitsLeader()) {
             return true; // its timer has run only since it woke, and it has heard nothing but the pulses that have
-                         // ended
+            // ended
         }
         long silentNs = drainedNs() - wait.heardNs();
         long leaseNs = replica.raft().membership().features().leaseMs() * 1_000_000L;
@@ -164,15 +173,15 @@ final class Failover {
             onPreVote(replica, held, false);
             groups.receive(replica, held);
         } else if (goesFirst) {
-            campaign(replica);
+            campaign(replica, true);
         }
     }
 
-    private void campaign(Replica replica) {
+    private void campaign(Replica replica, boolean isUrgent) {
         long nowNs = timers.protocolNowNs();
         if (replica.sleep().mayCampaignEarly(nowNs)
                 && replica.raft().suspension().isWillingToLead()
-                && (scheduler.pacer().tryAcquireUrgentSlot(replica, nowNs)
+                && ((isUrgent && scheduler.pacer().tryAcquireUrgentSlot(replica, nowNs))
                         || groups.hooks().tryAcquireElectionSlot(replica))) {
             groups.input(replica, new LocalInput.ElectionDue());
         }

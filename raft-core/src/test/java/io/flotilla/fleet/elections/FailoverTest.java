@@ -2,6 +2,7 @@ package io.flotilla.fleet.elections;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.NodeHost;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.fleet.Fleet;
@@ -18,15 +19,15 @@ class FailoverTest {
     private static final long AT_ONCE_MS = 150;
     private static final long ASLEEP_MS = 20_000;
 
-    private static Fleet ledByFirstHost(EngineConfig engine) {
-        Fleet fleet = Fleet.manyGroups(GROUPS, engine, InternalLimits.PRODUCTION);
+    private static Fleet ledByFirstHost(EngineConfig engine, InternalLimits limits) {
+        Fleet fleet = Fleet.manyGroups(GROUPS, engine, limits);
         fleet.ids().forEach(group -> fleet.await(fleet.host(1).transferLeadership(group, 1, Fleet.TIMEOUT)));
         write(fleet, 1_000);
         return fleet;
     }
 
     private static Fleet ledByFirstHost() {
-        return ledByFirstHost(EngineConfig.DEFAULT);
+        return ledByFirstHost(EngineConfig.DEFAULT, InternalLimits.PRODUCTION);
     }
 
     private static void write(Fleet fleet, long ms) {
@@ -52,11 +53,38 @@ class FailoverTest {
     @ParameterizedTest
     @CsvSource({"true, 0", "true, " + ASLEEP_MS, "false, 0"})
     void survivorsShareTheLeadershipsOfADeadProcessAtOnce(boolean hibernation, long idleMs) {
-        Fleet fleet = ledByFirstHost(EngineConfig.DEFAULT.withHibernation(hibernation));
+        Fleet fleet = ledByFirstHost(EngineConfig.DEFAULT.withHibernation(hibernation), InternalLimits.PRODUCTION);
         fleet.stage.runFor(idleMs);
 
         fleet.stage.kill("h1");
         fleet.stage.runFor(AT_ONCE_MS);
+
+        assertShared(fleet);
+    }
+
+    /** With many awake replicas, a lapse puts the others to sleep, and each would campaign at its next request. */
+    @Test
+    void survivorsShareManyGroupsThatHaveRequestsOnBoth() {
+        InternalLimits production = InternalLimits.PRODUCTION;
+        InternalLimits fewAreMany = Fleet.limits(
+                production.pacedRounds(),
+                production.groupsInProgress(),
+                4,
+                production.logBlocks(),
+                production.maxLogBytes());
+        Fleet fleet = ledByFirstHost(EngineConfig.DEFAULT, fewAreMany);
+        fleet.stage.runFor(200);
+
+        fleet.stage.kill("h1");
+        for (long passedMs = 0; passedMs < AT_ONCE_MS; passedMs++) {
+            for (int host = 2; host <= 3; host++) {
+                NodeHost survivor = fleet.host(host);
+                fleet.ids().forEach(group -> {
+                    var unused = survivor.read(group, "", Fleet.TIMEOUT);
+                });
+            }
+            fleet.stage.runFor(1);
+        }
 
         assertShared(fleet);
     }
