@@ -223,7 +223,7 @@ run_failover() {
     jraft) "$peers" jraft-host build; host=("$peers" jraft-host) ;;
     pebble) "$peers" dragonboat-host build; host=("$peers" dragonboat-host) ;;
   esac
-  HEAP=512m JOPTS=${JOPTS-$few_cores} "$here/benchmark.sh" failover "--fault=$(tr a-z A-Z <<<"${2#failover-}")" --groups="$3" \
+  HEAP=512m JOPTS="-XX:+UseTransparentHugePages ${JOPTS-$few_cores}" "$here/benchmark.sh" failover "--fault=$(tr a-z A-Z <<<"${2#failover-}")" --groups="$3" \
     --warmup="$warmup" -- ${host[@]+"${host[@]}"}
 }
 

@@ -155,13 +155,14 @@ public final class FailoverBench {
         } else {
             onLost.accept(victim);
             long beganNs = System.nanoTime();
-            if (fault == Fault.KILL) {
-                victim.kill();
-            } else {
+            CompletableFuture<Long> ended = fault == Fault.KILL ? victim.kill() : null;
+            if (ended == null) {
                 victim.signal("STOP");
             }
             writeToAll(write);
             line.put("failover_ms", NANOSECONDS.toMillis(System.nanoTime() - beganNs));
+            // The kernel frees the memory of a process before it closes its sockets.
+            line.put("exit_ms", ended == null ? null : NANOSECONDS.toMillis(ended.join() - beganNs));
         }
         Thread.sleep(1_000);
         line.put("leaders_before", before.toString())

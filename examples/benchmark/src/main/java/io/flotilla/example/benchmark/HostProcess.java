@@ -32,6 +32,7 @@ final class HostProcess implements AutoCloseable {
     /** Keeps the full pipe of a stopped process from blocking the callers. */
     private final ExecutorService sender = Executors.newSingleThreadExecutor();
 
+    private final CompletableFuture<Long> outputEnded = new CompletableFuture<>();
     private final AtomicLong nextId = new AtomicLong();
     private final Map<Long, CompletableFuture<Long>> pending = new ConcurrentHashMap<>();
 
@@ -76,6 +77,7 @@ final class HostProcess implements AutoCloseable {
                 .filter(line -> line.matches("\\d+ \\d+")) // a library may print its own lines
                 .map(line -> line.split(" ", -1))
                 .forEach(words -> complete(Long.parseLong(words[0]), Long.parseLong(words[1])));
+        outputEnded.complete(System.nanoTime());
         pending.keySet().forEach(id -> complete(id, 0));
     }
 
@@ -86,9 +88,10 @@ final class HostProcess implements AutoCloseable {
         }
     }
 
-    /** Sends SIGKILL, and does not wait. */
-    void kill() {
+    /** Sends SIGKILL. Completes with the {@link System#nanoTime} at which the kernel has ended the process. */
+    CompletableFuture<Long> kill() {
         process.toHandle().destroyForcibly();
+        return outputEnded;
     }
 
     /** @param name such as {@code STOP} */
@@ -103,7 +106,7 @@ final class HostProcess implements AutoCloseable {
 
     @Override
     public void close() {
-        kill();
+        var unused = kill();
         process.onExit().join();
     }
 }
