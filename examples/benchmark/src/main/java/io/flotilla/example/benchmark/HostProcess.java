@@ -17,9 +17,9 @@ import java.util.function.LongFunction;
 
 /**
  * A host process of {@link FailoverBench}, of any library. Its arguments are its zero-based number, its directory, the
- * number of groups, and the three ports. It answers each line {@code ID REQUEST} with a line {@code ID ANSWER}, and ends
- * with its input. A positive request is a write to that group, answered with 1 if it is applied, and else with 0. Thread
- * safe.
+ * number of groups, and the three ports. It answers each line {@code ID REQUEST} with a line {@code ID ANSWER}, and
+ * ends with its input. A positive request is a write to that group, answered with 1 if it is applied, and else with 0.
+ * Thread safe.
  */
 final class HostProcess implements AutoCloseable {
     /** Asks for the number of groups that the host leads. */
