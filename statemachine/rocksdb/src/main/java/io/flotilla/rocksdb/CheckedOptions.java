@@ -15,7 +15,7 @@ import org.rocksdb.WALRecoveryMode;
 
 /**
  * Options that the application adjusts, and the rules that keep them from making replicas differ. The rules cover all
- * setters of {@link Options} in RocksDB 11.8, so review them when RocksDB is upgraded. The manual lists them.
+ * setters of {@link Options} in RocksDB 11.14, so review them when RocksDB is upgraded. The manual lists them.
  */
 final class CheckedOptions extends Options {
     /** RocksDB has no getter for the comparator. */

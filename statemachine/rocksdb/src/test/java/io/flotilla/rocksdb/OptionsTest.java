@@ -178,6 +178,6 @@ class OptionsTest extends Replicas {
     void rulesWereReviewedForThisVersionOfRocksDb() {
         assertThat(RocksDB.rocksdbVersion().toString())
                 .as("review new options in CheckedOptions")
-                .startsWith("11.8.");
+                .startsWith("11.14.");
     }
 }
