@@ -37,7 +37,6 @@ public final class FailoverBench {
     private static final int WRITES_PER_GROUP_AND_SECOND = 10;
     private static final int MAX_WRITES_PER_SECOND = 1_000;
     private static final int PAUSES = 10;
-    private static final long PAUSE_MS = 900;
 
     enum Fault {
         KILL,
@@ -157,7 +156,7 @@ public final class FailoverBench {
             long beganNs = System.nanoTime();
             CompletableFuture<Long> ended = fault == Fault.KILL ? victim.kill() : null;
             if (ended == null) {
-                victim.signal("STOP");
+                victim.stop();
             }
             writeToAll(write);
             line.put("failover_ms", NANOSECONDS.toMillis(System.nanoTime() - beganNs));
@@ -175,9 +174,7 @@ public final class FailoverBench {
 
     private static void pause(HostProcess victim) throws IOException, InterruptedException {
         for (int i = 0; i < PAUSES; i++) {
-            victim.signal("STOP");
-            Thread.sleep(PAUSE_MS);
-            victim.signal("CONT");
+            victim.pause();
             Thread.sleep(1_000 + ThreadLocalRandom.current().nextInt(300));
         }
     }

@@ -94,13 +94,19 @@ final class HostProcess implements AutoCloseable {
         return outputEnded;
     }
 
-    /** @param name such as {@code STOP} */
-    void signal(String name) throws IOException, InterruptedException {
-        if (new ProcessBuilder("sh", "-c", "kill -" + name + " " + process.pid())
-                        .start()
-                        .waitFor()
-                != 0) {
-            throw new IOException("cannot send SIG" + name + " to the host process " + process.pid());
+    /** Sends SIGSTOP. */
+    void stop() throws IOException, InterruptedException {
+        runShell("kill -STOP $0");
+    }
+
+    /** Stops the process for 0.9 s. One shell sends both signals, because starting a second would add to the pause. */
+    void pause() throws IOException, InterruptedException {
+        runShell("sleep 0.9 & kill -STOP $0; wait; kill -CONT $0");
+    }
+
+    private void runShell(String script) throws IOException, InterruptedException {
+        if (new ProcessBuilder("sh", "-c", script, "" + process.pid()).start().waitFor() != 0) {
+            throw new IOException("cannot signal the host process " + process.pid() + " with: " + script);
         }
     }
 
