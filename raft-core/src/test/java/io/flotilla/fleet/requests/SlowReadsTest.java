@@ -1,7 +1,5 @@
 package io.flotilla.fleet.requests;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import io.flotilla.statemachine.StopSignal;
 import static io.flotilla.fleet.Fleet.COMMAND;
 import static io.flotilla.fleet.Fleet.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -14,6 +12,7 @@ import io.flotilla.fleet.Fleet;
 import io.flotilla.sim.ClientProcess;
 import io.flotilla.sim.Stage;
 import io.flotilla.statemachine.StateMachineKind;
+import io.flotilla.statemachine.StopSignal;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Group 1 is on h1 to h3, and led by h1. Its lookups take time. */
 @Tag("slow")
@@ -65,7 +65,9 @@ class SlowReadsTest {
         var read = reader.apply(LONG);
         fleet.stage.runFor(20_000);
 
-        assertThat(fleet.host(1).status()).contains("a lookup of [1:1] has not returned").doesNotContain("STUCK");
+        assertThat(fleet.host(1).status())
+                .contains("a lookup of [1:1] has not returned")
+                .doesNotContain("STUCK");
         assertThat(fleet.host(1).health().ready()).isTrue();
         fleet.write(2);
         fleet.await(read);
@@ -137,8 +139,8 @@ class SlowReadsTest {
 
         fleet.await(read);
         // A client asks the former leader for the leader, which that host no longer knows.
- assertThat(lookups).hasSize(caller == Caller.CLIENT ? 2 : 1);
- }
+        assertThat(lookups).hasSize(caller == Caller.CLIENT ? 2 : 1);
+    }
 
     /** A full inbox or send queue drops frames in the same way: the connection stays, and so does the leader. */
     @ParameterizedTest
@@ -342,7 +344,7 @@ class SlowReadsTest {
         leaderLookupMs = 5;
 
         fleet.until(() -> fleet.host(1).status().contains("has not returned"));
- fleet.until(() -> !fleet.host(1).status().contains("has not returned"));
+        fleet.until(() -> !fleet.host(1).status().contains("has not returned"));
 
         assertThat(reads).isNotDone();
     }
