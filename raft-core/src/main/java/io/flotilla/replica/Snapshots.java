@@ -684,10 +684,14 @@ public final class Snapshots implements RetainedLog.Owner {
         return newest == null ? 0 : newest.length();
     }
 
-    /** The bytes of the applied entries after the newest snapshot. Entries of unknown size count as the largest. */
+    /**
+     * The bytes of the applied entries after the newest snapshot. Those from before the start count as the largest
+     * entries, but at most as the state that was opened.
+     */
     long bytesSinceSnapshot() {
         SnapshotRecord newest = handle.snapshot();
         long unknown = Math.max(0, startIndex - (newest == null ? 0 : newest.index()));
-        return feed.appliedBytes() - savedBytes + Math.min(unknown, Integer.MAX_VALUE) * Limits.MAX_PAYLOAD_BYTES;
+        long earlier = Math.min(unknown, Integer.MAX_VALUE) * Limits.MAX_PAYLOAD_BYTES;
+        return feed.appliedBytes() - savedBytes + Math.min(earlier, handle.machine().openedBytes());
     }
 }

@@ -105,6 +105,7 @@ public final class ReplicaMachine {
 
     /** Null unless the library manages the storage. Set before the replica starts. */
     private @Nullable StateHome home;
+    private long openedBytes = Long.MAX_VALUE;
 
     private Supplier<List<String>> warnings = List::of;
 
@@ -173,6 +174,15 @@ public final class ReplicaMachine {
 
     public void setHome(@Nullable StateHome place) {
         home = place;
+    }
+
+        public void setOpenedBytes(long bytes) {
+        openedBytes = bytes;
+    }
+
+    /** The size of the state when it was opened; {@link Long#MAX_VALUE} if it is unknown. */
+    public long openedBytes() {
+        return openedBytes;
     }
 
     public @Nullable StateHome home() {

@@ -118,6 +118,9 @@ public final class MachineOpener {
                         machine, appliedIndex(commandIndex, snapshot), commandIndex, maxSessions, resultMemory);
             }
             opened.setHome(home);
+            if (home != null && opened.commandIndex() > 0) {
+                opened.setOpenedBytes(home.stateBytes());
+            }
             if (storage != null) {
                 if (snapshot != null && snapshot.installing()) {
                     verify(storage, opened.damage(), meter, stop);

@@ -1,5 +1,8 @@
 package io.flotilla.rocksdb;
 
+import org.rocksdb.SizeApproximationFlag;
+import org.rocksdb.Range;
+import org.rocksdb.Slice;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.statemachine.DamagedStateException;
 import io.flotilla.statemachine.StopSignal;
@@ -212,6 +215,16 @@ final class SharedDatabase extends OpenDatabase {
             return Catalog.list(db, prefix);
         } catch (RocksDBException e) {
             throw onCatalogFailure(e);
+        }
+    }
+
+        /** The approximate size of a copy's rows, in files and in memory. */
+    long bytesOf(long copy) {
+        KeySpace keys = KeySpace.ofCopy(copy);
+        try (Slice from = new Slice(keys.stored(new byte[0]));
+                Slice to = new Slice(keys.storedBound(null))) {
+            return db.getApproximateSizes(
+                    List.of(new Range(from, to)), SizeApproximationFlag.INCLUDE_FILES, SizeApproximationFlag.INCLUDE_MEMTABLES)[0];
         }
     }
 

@@ -100,6 +100,18 @@ final class SharedHomes implements SharedStore {
             }
         }
 
+                @Override
+        public long stateBytes() {
+            database.retain();
+            try {
+                return database.list(Catalog.prefixOf(groupId, replicaId)).stream()
+                        .mapToLong(row -> database.bytesOf(Catalog.Entry.decode(row.value()).copy()))
+                        .sum();
+            } finally {
+                database.release();
+            }
+        }
+
         @Override
         public void delete() {
             database.retain();

@@ -1,5 +1,8 @@
 package io.flotilla.statemachine.directory;
 
+import java.util.Arrays;
+import java.nio.file.LinkOption;
+import java.io.File;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import java.io.IOException;
@@ -136,6 +139,18 @@ public final class ReplicaDirectory implements StateHome {
     public boolean hasState() throws IOException {
         return Files.isDirectory(path)
                 && Directories.list(path).stream().anyMatch(entry -> Files.isDirectory(entry.resolve("state")));
+    }
+
+        @Override
+    public long stateBytes() throws IOException {
+        String live = live();
+        return live == null ? 0 : bytesIn(stateOf(live));
+    }
+
+    /** A file that the state machine deletes meanwhile counts as empty. */
+    private static long bytesIn(Path entry) {
+        File[] files = Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS) ? entry.toFile().listFiles() : null;
+        return files == null ? entry.toFile().length() : Arrays.stream(files).mapToLong(file -> bytesIn(file.toPath())).sum();
     }
 
     private static boolean holdsState(Path entry) {
