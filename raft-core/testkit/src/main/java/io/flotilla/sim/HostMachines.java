@@ -158,7 +158,7 @@ public final class HostMachines {
     /** The logs were wiped, but the state machines' disks were kept. */
     void onLogsWiped() {
         disks.forEach((group, disk) -> {
-            if (!disk.entries().isEmpty()) {
+            if (!disk.entries().isEmpty() || disk.storesElsewhere()) {
                 torn.add(group);
                 ahead.add(group);
             }

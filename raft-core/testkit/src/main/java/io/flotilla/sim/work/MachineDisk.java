@@ -1,5 +1,9 @@
 package io.flotilla.sim.work;
 
+import org.jspecify.annotations.Nullable;
+import java.nio.file.Path;
+import java.nio.file.Files;
+import java.io.UncheckedIOException;
 import io.flotilla.sim.SeededNumbers;
 import io.flotilla.statemachine.StorageFullException;
 import java.io.IOException;
@@ -42,7 +46,10 @@ public final class MachineDisk {
      */
     private boolean failed;
     /** The position of the first record that a power failure damaged; -1 if there is none, or it was cut off. */
-    private int broken = -1;
+        private int broken = -1;
+
+    private boolean storesElsewhere;
+    private @Nullable Path directory;
 
     /**
      * Creates an empty disk.
@@ -53,6 +60,32 @@ public final class MachineDisk {
     public MachineDisk(BooleanSupplier full, BooleanSupplier fails) {
         this.full = full;
         this.fails = fails;
+    }
+
+        /**
+     * Returns a real directory of this disk, for a state machine that stores no records here. The first call creates it
+     * in {@code root}, which must exist. A wiped disk has a new one. The directory keeps every write through a power
+     * failure.
+     */
+    public Path directoryIn(Path root) {
+        if (directory == null) {
+            try {
+                directory = Files.createTempDirectory(root, "disk");
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+        return directory;
+    }
+
+    /** Called when an on-disk state machine has applied commands. */
+    void onUpdated() {
+        storesElsewhere |= entries.isEmpty();
+    }
+
+    /** Whether the state machine has applied commands without storing a record here. */
+    public boolean storesElsewhere() {
+        return storesElsewhere;
     }
 
     /** Appends a record. */

@@ -10,7 +10,8 @@ public interface MachineMaker {
     /**
      * Returns the factory of one replica's state machine.
      *
-     * @param disk the storage of an on-disk state machine, which outlives the process
+     * @param disk the storage of an on-disk state machine, which outlives the process. For a state machine in a
+     *     directory, use {@link MachineDisk#directoryIn}
      * @param stateHash optionally accepts a hash function of the new state machine's state, which never returns 0.
      *     Replicas are then compared after every command
      */

@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 public final class WatchedMachine implements StateMachine, ConcurrentStateMachine<Object>, OnDiskStateMachine<Object> {
     private final Facts facts;
     private final long group;
+    private final MachineDisk disk;
     private final WatchedBatch batch = new WatchedBatch(this);
     private @Nullable ManagedStateMachine machine;
     private final Consumer<MachineCall> before;
@@ -37,7 +38,8 @@ public final class WatchedMachine implements StateMachine, ConcurrentStateMachin
     private boolean changing;
     private long replica;
 
-    private WatchedMachine(Facts facts, long group, Consumer<MachineCall> before) {
+    private WatchedMachine(Facts facts, long group, MachineDisk disk, Consumer<MachineCall> before) {
+        this.disk = disk;
         this.facts = facts;
         this.group = group;
         this.before = before;
@@ -50,16 +52,16 @@ public final class WatchedMachine implements StateMachine, ConcurrentStateMachin
      */
     public static StateMachineFactory watch(
             SimHost host, Facts facts, MachineMaker maker, long group, Consumer<MachineCall> before) {
-        WatchedMachine watched = new WatchedMachine(facts, group, before);
+        WatchedMachine watched = new WatchedMachine(facts, group, host.machines().disk(group), before);
         StateMachineFactory real =
-                maker.make(group, host.replicaOf(group), host.machines().disk(group), hash -> watched.stateHash = hash);
+                maker.make(group, host.replicaOf(group), watched.disk, hash -> watched.stateHash = hash);
         return watched.around(real, replica -> facts.onStart(host, group, replica));
     }
 
     /** As above, for an initial member with a known replica id. */
     public static StateMachineFactory watch(
             Facts facts, MachineMaker maker, long group, long replica, MachineDisk disk, Consumer<MachineCall> before) {
-        WatchedMachine watched = new WatchedMachine(facts, group, before);
+        WatchedMachine watched = new WatchedMachine(facts, group, disk, before);
         StateMachineFactory real = maker.make(group, replica, disk, hash -> watched.stateHash = hash);
         return watched.around(real, founder -> facts.onStart(group, founder));
     }
@@ -121,6 +123,9 @@ public final class WatchedMachine implements StateMachine, ConcurrentStateMachin
         change(MachineCall.UPDATE);
         batch.wrap(commands);
         machine().update(batch);
+        if (machine().kind() == StateMachineKind.ON_DISK) {
+            disk.onUpdated();
+        }
         batch.end();
     }
 
