@@ -104,8 +104,7 @@ public final class ReplicaMachine {
     private long restoredIndex;
 
     /** Null unless the library manages the storage. Set before the replica starts. */
-    private @Nullable StateHome home;
-    private long openedBytes = Long.MAX_VALUE;
+    private @Nullable Home home;
 
     private Supplier<List<String>> warnings = List::of;
 
@@ -172,30 +171,29 @@ public final class ReplicaMachine {
         reading.restore(hasRead, recorder);
     }
 
-    public void setHome(@Nullable StateHome place) {
-        home = place;
+        private record Home(StateHome place, long openedBytes) {}
+
+    /** @param openedBytes see {@link #openedBytes} */
+    public void setHome(@Nullable StateHome place, long openedBytes) {
+        home = place == null ? null : new Home(place, openedBytes);
     }
 
-        public void setOpenedBytes(long bytes) {
-        openedBytes = bytes;
-    }
-
-    /** The size of the state when it was opened; {@link Long#MAX_VALUE} if it is unknown. */
+    /** The size of the state when it was opened; {@link Long#MAX_VALUE} if the library does not manage the storage. */
     public long openedBytes() {
-        return openedBytes;
+        return home == null ? Long.MAX_VALUE : home.openedBytes();
     }
 
     public @Nullable StateHome home() {
-        return home;
+        return home == null ? null : home.place();
     }
 
     public boolean isInSharedStore() {
-        return home != null && !(home instanceof ReplicaDirectory);
+        return home != null && !(home.place() instanceof ReplicaDirectory);
     }
 
     /** Null unless this is a directory state machine. */
     public @Nullable ReplicaDirectory directory() {
-        return home instanceof ReplicaDirectory directory ? directory : null;
+        return home() instanceof ReplicaDirectory directory ? directory : null;
     }
 
     /**

@@ -117,10 +117,7 @@ public final class MachineOpener {
                 opened = new ReplicaMachine(
                         machine, appliedIndex(commandIndex, snapshot), commandIndex, maxSessions, resultMemory);
             }
-            opened.setHome(home);
-            if (home != null && opened.commandIndex() > 0) {
-                opened.setOpenedBytes(home.stateBytes());
-            }
+            opened.setHome(home, home == null || opened.commandIndex() == 0 ? 0 : home.stateBytes());
             if (storage != null) {
                 if (snapshot != null && snapshot.installing()) {
                     verify(storage, opened.damage(), meter, stop);

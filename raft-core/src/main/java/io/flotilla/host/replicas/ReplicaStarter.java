@@ -351,7 +351,7 @@ public final class ReplicaStarter {
         }
         Prepared waiting = withoutStateMachine(
                 entry, group, state, String.valueOf(failure.getMessage()), awaitedHosts(entry, state));
-        waiting.command.handle().machine().setHome(StateDirectories.homeOf(entry.key(), factory));
+        waiting.command.handle().machine().setHome(StateDirectories.homeOf(entry.key(), factory), 0);
         return waiting;
     }
 

@@ -1,5 +1,7 @@
 package io.flotilla.fleet.failures;
 
+import io.flotilla.config.NodeHostConfig;
+import java.util.function.BiConsumer;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.statemachine.CommandBatch;
 import io.flotilla.statemachine.DirectoryStateMachine;
@@ -35,9 +37,14 @@ final class FileCounters {
     /** The hosts whose state machine has been told that it stops. */
     final Set<String> stopping = new TreeSet<>();
 
-    final Fleet fleet = new Fleet(StateMachineKind.ON_DISK);
+    final Fleet fleet;
 
     FileCounters(Path root) {
+        this(root, (host, config) -> {});
+    }
+
+    FileCounters(Path root, BiConsumer<String, NodeHostConfig.Builder> settings) {
+        fleet = new Fleet(StateMachineKind.ON_DISK, settings);
         fleet.machines =
                 (host, group) -> StateMachineFactory.inDirectory(root.resolve(host), (g, r) -> new Counter(host, root));
         fleet.create(1, 3);

@@ -1,5 +1,8 @@
 package io.flotilla.rocksdb;
 
+import io.flotilla.statemachine.directory.SharedStore;
+import io.flotilla.statemachine.directory.SharedStores;
+import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import io.flotilla.statemachine.managed.LookupHold;
 import static io.flotilla.rocksdb.Replica.key;
@@ -51,6 +54,22 @@ class SharedSpaceTest {
 
     private static void add(ManagedStateMachine machine, long index) throws Exception {
         machine.update(new CommandList(index, List.of(new byte[0])));
+    }
+
+        @Test
+    void eachReplicaHasItsOwnSize(@TempDir Path root) throws Exception {
+        try (SharedRocksDb store = SharedRocksDb.open(root, Replicas.MEMORY_BYTES);
+                ManagedStateMachine small = open(store, 1);
+                ManagedStateMachine large = open(store, 2)) {
+            add(small, 1);
+            for (int index = 1; index <= 100; index++) {
+                add(large, index);
+            }
+            store.database().flush();
+            SharedStore homes = Objects.requireNonNull(SharedStores.of(store.factory((id, replica) -> new Rows())));
+            assertThat(homes.homeOf(1, 1).stateBytes()).isLessThan(5L * ROW_BYTES);
+            assertThat(homes.homeOf(2, 1).stateBytes()).isBetween(80L * ROW_BYTES, 120L * ROW_BYTES);
+        }
     }
 
     @Test

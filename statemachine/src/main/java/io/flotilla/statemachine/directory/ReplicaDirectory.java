@@ -1,8 +1,6 @@
 package io.flotilla.statemachine.directory;
 
-import java.util.Arrays;
 import java.nio.file.LinkOption;
-import java.io.File;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import java.io.IOException;
@@ -148,9 +146,19 @@ public final class ReplicaDirectory implements StateHome {
     }
 
     /** A file that the state machine deletes meanwhile counts as empty. */
-    private static long bytesIn(Path entry) {
-        File[] files = Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS) ? entry.toFile().listFiles() : null;
-        return files == null ? entry.toFile().length() : Arrays.stream(files).mapToLong(file -> bytesIn(file.toPath())).sum();
+    private static long bytesIn(Path entry) throws IOException {
+        try {
+            if (!Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)) {
+                return Files.size(entry);
+            }
+            long bytes = 0;
+            for (Path child : Directories.list(entry)) {
+                bytes += bytesIn(child);
+            }
+            return bytes;
+        } catch (NoSuchFileException e) {
+            return 0;
+        }
     }
 
     private static boolean holdsState(Path entry) {
