@@ -192,6 +192,15 @@ public abstract sealed class FlotillaException extends RuntimeException {
                     null,
                     false);
         }
+
+        private NoLeader(String message) {
+            super(Outcome.NOT_APPLIED, message, null, false);
+        }
+
+        /** Creates the error that a service of another host has passed on. */
+        public static NoLeader remote(String message) {
+            return new NoLeader(message);
+        }
     }
 
     /** A limit was reached, or the state disks are nearly full; the message says which. Back off and retry. */
@@ -338,7 +347,16 @@ public abstract sealed class FlotillaException extends RuntimeException {
     /** The group was destroyed. Its id cannot be used again. */
     public static final class GroupDestroyed extends FlotillaException {
         public GroupDestroyed(Outcome outcome, long groupId) {
-            super(outcome, "group " + groupId + " was destroyed; use another group id", null, false);
+            this(outcome, "group " + groupId + " was destroyed; use another group id");
+        }
+
+        private GroupDestroyed(Outcome outcome, String message) {
+            super(outcome, message, null, false);
+        }
+
+        /** Creates the error that a service of another host has passed on. */
+        public static GroupDestroyed remote(Outcome outcome, String message) {
+            return new GroupDestroyed(outcome, message);
         }
     }
 

@@ -33,7 +33,7 @@ public final class ForwardedFailure {
                 requestId, codeOf(failure), failure.outcome(), String.valueOf(failure.getMessage()));
     }
 
-    /** As {@link #toResponse}, with the codes that only clients know. */
+    /** As {@link #toResponse}, with the codes that only clients and the callers of services get. */
     public static HostResponse.Failed toClientResponse(long requestId, FlotillaException failure) {
         int code = codeOf(failure);
         if (failure instanceof FlotillaException.PermissionDenied) {
@@ -73,6 +73,15 @@ public final class ForwardedFailure {
             return TOO_BIG;
         }
         return INVALID;
+    }
+
+    /** The error of a service, which may concern any group, so that only its message can name that. */
+    public static FlotillaException toServiceException(HostResponse.Failed failed) {
+        return switch (failed.code()) {
+            case NO_LEADER -> FlotillaException.NoLeader.remote(failed.message());
+            case DESTROYED -> FlotillaException.GroupDestroyed.remote(failed.outcome(), failed.message());
+            default -> toException(failed, 0);
+        };
     }
 
     public static FlotillaException toException(HostResponse.Failed failed, long groupId) {

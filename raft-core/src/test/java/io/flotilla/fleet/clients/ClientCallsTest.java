@@ -1,5 +1,7 @@
 package io.flotilla.fleet.clients;
 
+import java.util.function.Function;
+import io.flotilla.HostCalls;
 import static io.flotilla.Outcome.NOT_APPLIED;
 import static io.flotilla.fleet.Fleet.COMMAND;
 import static io.flotilla.fleet.Fleet.TIMEOUT;
@@ -117,6 +119,20 @@ class ClientCallsTest {
                 FlotillaException.UnknownGroup.class,
                 NOT_APPLIED);
         assertThat(service.stage.nowMs() - startMs).isLessThan(4_000);
+    }
+
+        @Test
+    void errorOfAServiceKeepsItsTypeAndItsGroup() {
+        HostCalls.Service failing = request -> CompletableFuture.failedFuture(
+                request.length == 0 ? new FlotillaException.GroupDestroyed(NOT_APPLIED, 7) : new FlotillaException.UnknownGroup(8));
+        fleet.host(1).calls().register("fail", ClientAccess.Role.READER, failing);
+        List<Function<byte[], CompletableFuture<byte[]>>> callers = List.of(
+                request -> client.call("h1", "fail", request, TIMEOUT),
+                request -> fleet.host(2).calls().call("h1", "fail", request, TIMEOUT));
+        for (var caller : callers) {
+            assertThat(fleet.failure(caller.apply(new byte[0]))).isInstanceOf(FlotillaException.GroupDestroyed.class).hasMessageContaining("group 7 ");
+            assertThat(fleet.failure(caller.apply(new byte[1]))).isInstanceOf(FlotillaException.UnknownGroup.class).hasMessageContaining("group 8");
+        }
     }
 
     @Test
