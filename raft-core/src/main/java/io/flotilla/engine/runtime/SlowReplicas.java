@@ -138,7 +138,7 @@ final class SlowReplicas {
     /** Whether the replica's other calls wait for these tasks. */
     boolean waitsFor(ReplicaHandle replica, List<ReplicaHandle> tasks) {
         Slow state = slow.get(replica);
-        return state != null && !state.waiting.isEmpty() && hasItsShare(replica, tasks);
+        return state != null && !state.waiting.isEmpty() && mustWait(replica, tasks);
     }
 
     /** The groups that hold the threads, if slow replicas hold all that they may; otherwise empty. */

@@ -242,6 +242,29 @@ class SlowReadsTest {
         assertThat(lookups).hasSize(5).last().isNotEqualTo("h1");
     }
 
+    /** They fill the threads of slow groups before each group has its share. */
+    @Test
+    void groupsLeaveAHostOnWhichAllLookupsHang() {
+        slowDownLookups(10, HOUR_MS);
+        List<CompletableFuture<?>> reads = new ArrayList<>();
+
+        for (int second = 0; second < 25; second++) {
+            reads.clear();
+            IntStream.range(2, 12).forEach(group -> reads.add(fleet.host(4).query(group, QUERY, Duration.ofSeconds(5))));
+            fleet.stage.runFor(1_000);
+        }
+
+        assertThat(reads).allSatisfy(read -> assertThat(read).isCompleted());
+    }
+
+    /** Creates that many groups from 2 on, whose lookups are slow on their leader h1. */
+    private void slowDownLookups(int groups, long lookupMs) {
+        for (int group = 2; group < 2 + groups; group++) {
+            fleet.create(group, 3);
+            fleet.disk("h1", group).beforeLookup = () -> fleet.stage.block("h1", lookupMs);
+        }
+    }
+
     @ParameterizedTest
     @EnumSource
     void lookupLearnsThatItsDeadlineHasPassed(StateMachineKind kind) {
