@@ -30,7 +30,10 @@ final class SlowReplicas {
         long blockedNs;
     }
 
-    /** Slow replicas start no further task while they hold this many threads. */
+    /**
+     * While slow replicas hold this many threads, only one without a thread starts a task, up to twice this number. So
+     * a replica that was slow once does not wait for those that always are.
+     */
     final int maxThreads;
 
     /** Only lookups can reach this limit, because a replica has one task of any other kind at a time. */
@@ -90,14 +93,14 @@ final class SlowReplicas {
     }
 
     private @Nullable GroupWork takeWaiting(List<ReplicaHandle> running) {
-        if (!released.isEmpty() || areFull(running)) {
+        if (!released.isEmpty() || holdAtLeast(2 * maxThreads, running)) {
             return released.poll();
         }
         boolean any = false;
         for (ReplicaHandle replica : slow.keySet()) {
             Slow state = Objects.requireNonNull(slow.get(replica));
             any |= !state.waiting.isEmpty();
-            if (!state.waiting.isEmpty() && !hasItsShare(replica, running)) {
+            if (!state.waiting.isEmpty() && !mustWait(replica, running)) {
                 slow.remove(replica);
                 slow.put(replica, state);
                 return state.waiting.remove();
@@ -141,9 +144,9 @@ final class SlowReplicas {
         return state != null && !state.waiting.isEmpty() && mustWait(replica, tasks);
     }
 
-    /** The groups that hold the threads, if slow replicas hold all that they may; otherwise empty. */
+    /** The groups that hold the threads, if slow replicas hold {@link #maxThreads}; otherwise empty. */
     List<Long> fillingGroups(List<ReplicaHandle> running) {
-        return !areFull(running)
+        return !holdAtLeast(maxThreads, running)
                 ? List.of()
                 : running.stream()
                         .filter(slow::containsKey)
@@ -155,15 +158,12 @@ final class SlowReplicas {
     }
 
     private boolean mustWait(ReplicaHandle replica, List<ReplicaHandle> running) {
- return areFull(running) || hasItsShare(replica, running);
- }
-
- private boolean areFull(List<ReplicaHandle> running) {
-        return running.size() >= maxThreads
-                && running.stream().filter(slow::containsKey).count() >= maxThreads;
+        long own = running.stream().filter(replica::equals).count();
+        return own >= maxThreadsOfOne || holdAtLeast(own == 0 ? 2 * maxThreads : maxThreads, running);
     }
 
-    private boolean hasItsShare(ReplicaHandle replica, List<ReplicaHandle> running) {
-        return running.stream().filter(replica::equals).count() >= maxThreadsOfOne;
+    private boolean holdAtLeast(int threads, List<ReplicaHandle> running) {
+        return running.size() >= threads
+                && running.stream().filter(slow::containsKey).count() >= threads;
     }
 }

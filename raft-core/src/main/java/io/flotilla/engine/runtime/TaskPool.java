@@ -387,8 +387,8 @@ public final class TaskPool {
         List<Long> groups = slow.fillingGroups(runningReplicas(any -> true));
         return groups.isEmpty()
                 ? List.of()
-                : List.of("slow calls of groups " + groups + " hold all " + slow.maxThreads + " " + role
-                        + " threads that slow groups may use, so further calls of slow groups wait; shorten those calls");
+                : List.of("slow calls of groups " + groups + " hold at least " + slow.maxThreads + " " + role
+                        + " threads, so further calls of slow groups may wait; shorten those calls");
     }
 
     /** The number of queued tasks. Thread safe. */

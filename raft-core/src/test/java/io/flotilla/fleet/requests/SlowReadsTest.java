@@ -257,6 +257,22 @@ class SlowReadsTest {
         assertThat(reads).allSatisfy(read -> assertThat(read).isCompleted());
     }
 
+    @Test
+    void groupWithOneSlowLookupDoesNotWaitForTheSlowGroups() {
+        var reader = reader(Caller.NON_MEMBER);
+        slowDownLookups(8, 8_000);
+
+        for (int second = 0; second < 12; second++) {
+            IntStream.range(2, 10).forEach(group -> {
+                var unused = fleet.host(4).query(group, QUERY, LONG);
+            });
+            leaderLookupMs = second == 5 ? 600 : 0;
+            var read = reader.apply(LONG);
+            fleet.stage.runFor(1_000);
+            assertThat(read).isCompleted();
+        }
+    }
+
     /** Creates that many groups from 2 on, whose lookups are slow on their leader h1. */
     private void slowDownLookups(int groups, long lookupMs) {
         for (int group = 2; group < 2 + groups; group++) {
