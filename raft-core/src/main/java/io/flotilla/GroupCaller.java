@@ -58,8 +58,8 @@ public interface GroupCaller {
     CompletableFuture<Session> openSession(long groupId, Duration timeout);
 
     /**
-     * Performs a linearizable read. It is sent again only if it is lost, its server falls silent, its connection breaks
-     * or the leader changes, so a slow query runs once.
+     * Performs a linearizable read. It is sent again only if it is lost, its server falls silent or hangs, its
+     * connection breaks, or the leader changes before its lookup has begun. So a slow query runs once.
      *
      * @return the result of the state machine's {@code lookup}. Fails with {@link FlotillaException.LookupFailed} if
      *     that throws, or returns something other than a {@code byte[]} or null
