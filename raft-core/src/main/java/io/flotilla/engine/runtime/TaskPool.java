@@ -720,6 +720,14 @@ public final class TaskPool {
                     stuck = null;
  if (stopsItsOwner && work instanceof GroupWork ofGroup) {
  ofGroup.handle().publishStuck(null);
+                        // The next check decides again whether the replica's remaining tasks stop it.
+                        Stream.of(workers)
+                                .filter(other -> other.current instanceof GroupWork task
+                                        && task.handle().equals(ofGroup.handle()))
+                                .forEach(other -> {
+                                    other.stuck = null;
+                                    other.stopsItsOwner = false;
+                                });
  }
  stopsItsOwner = false;
                 }

@@ -3,6 +3,7 @@ package io.flotilla.fleet.requests;
 import static io.flotilla.fleet.Fleet.COMMAND;
 import static io.flotilla.fleet.Fleet.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.ClientAccess;
 import io.flotilla.FlotillaException;
@@ -271,6 +272,27 @@ class SlowReadsTest {
             fleet.stage.runFor(1_000);
             assertThat(read).isCompleted();
         }
+    }
+
+    @Test
+    void replicaIsStuckAgainIfOnlyOneOfItsLookupsReturns() {
+        var reader = reader(Caller.LEADER);
+        for (long lookupMs : List.of(HOUR_MS, 25_000L)) {
+            leaderLookupMs = lookupMs;
+            var unused = reader.apply(LONG);
+            fleet.stage.runFor(500);
+        }
+        leaderLookupMs = 0;
+        slowDownLookups(8, HOUR_MS);
+
+        for (int second = 0; second < 40; second++) {
+            for (int group = 1; group < 10; group++) {
+                var unused = fleet.host(1).read(group, "count", LONG);
+            }
+            fleet.stage.runFor(1_000);
+        }
+
+        assertThatThrownBy(() -> fleet.host(1).reads().stale(1, "count")).hasMessageContaining("STUCK");
     }
 
     /** Creates that many groups from 2 on, whose lookups are slow on their leader h1. */
