@@ -37,6 +37,8 @@ final class CommandOrder {
 
         private @Nullable FlotillaException lastFailure;
         private @Nullable Place next;
+        /** Counts the calls from 1. */
+        private long number;
         /** Whether the command is known to be applied. */
         private boolean isApplied;
         /** The entry of a command that was reported as a success; otherwise 0. */
@@ -63,6 +65,13 @@ final class CommandOrder {
     private long floorTerm;
 
     private long floorIndex;
+    /**
+     * The newest call when that success left. A later call cannot have passed it, and is not compared with it, because
+     * a restore from a copy of the disks issues terms and indexes again.
+     */
+    private long floorNumber;
+
+    private long calls;
 
     private int sent;
     private int held;
@@ -115,6 +124,7 @@ final class CommandOrder {
             last.next = place;
         }
         last = place;
+        place.number = ++calls;
     }
 
     /** Holds a command whose attempt has failed, until its turn or its deadline. */
@@ -182,7 +192,7 @@ final class CommandOrder {
                 return false;
             }
         }
-        return isBefore(floorTerm, floorIndex, term, index);
+        return place.number > floorNumber || isBefore(floorTerm, floorIndex, term, index);
     }
 
     /** Compares the terms first, because a repair can issue an index again. */
@@ -208,6 +218,7 @@ final class CommandOrder {
             if (dropped.index != 0) {
                 floorTerm = dropped.term;
                 floorIndex = dropped.index;
+                floorNumber = calls;
             }
             first = dropped.next;
             dropped.next = null;

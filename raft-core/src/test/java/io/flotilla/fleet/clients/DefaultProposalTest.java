@@ -13,8 +13,13 @@ import io.flotilla.Routing;
 import io.flotilla.config.Limits;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.sim.Stage;
+import io.flotilla.sim.check.Invariant;
+import io.flotilla.testkit.InMemoryDisk;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -143,6 +148,27 @@ class DefaultProposalTest {
 
         assertThat(fleet.await(writes.get(0)).value()).isEqualTo(3);
         fleet.assertFails(writes.get(1), FlotillaException.ResultUnavailable.class, Outcome.APPLIED);
+    }
+
+    /** The restored group still has the session, but issues lower terms and indexes than the client has seen. */
+    @Test
+    void clientKeepsWritingAfterAllDisksWereRestored() {
+        GroupCaller client = start(Caller.CLIENT);
+        fleet.await(client.propose(1, COMMAND, TIMEOUT));
+        stage.runFor(500);
+        Map<String, InMemoryDisk> copies = new TreeMap<>();
+        stage.hosts().keySet().forEach(host -> copies.put(host, stage.disk(host).copy()));
+        for (long target : List.of(2L, 3L, 1L)) {
+            fleet.await(fleet.host(1).transferLeadership(1, target, TIMEOUT));
+        }
+        fleet.await(client.propose(1, COMMAND, TIMEOUT));
+
+        Arrays.stream(Invariant.values()).forEach(stage::waive); // the restore discards committed entries
+        copies.keySet().forEach(stage::crash);
+        copies.forEach(stage::restore);
+        IntStream.rangeClosed(1, 4).forEach(fleet::start);
+
+        assertThat(fleet.await(client.propose(1, COMMAND, TIMEOUT)).value()).isEqualTo(2);
     }
 
     @Test
