@@ -67,9 +67,10 @@ public final class SessionAttempt extends Proposal {
 
     /** Closes the path at once, because the session learns of the failure only later. */
     public void onFailed(FlotillaException cause) {
-        boolean isShed = cause instanceof FlotillaException.Busy
-                || (cause instanceof FlotillaException.DeadlineExceeded && cause.outcome() == Outcome.NOT_APPLIED);
-        if (hasLeft && !isShed) { // overload must not also stop the commands behind it
+        // Overload or a short timeout ends only this command, and must not also stop those behind it.
+        boolean endsAlone =
+                cause instanceof FlotillaException.Busy || cause instanceof FlotillaException.DeadlineExceeded;
+        if (hasLeft && !endsAlone) {
             closePath();
         }
     }

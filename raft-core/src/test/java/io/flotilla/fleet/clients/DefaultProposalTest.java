@@ -15,6 +15,7 @@ import io.flotilla.fleet.Fleet;
 import io.flotilla.sim.Stage;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.testkit.InMemoryDisk;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -169,6 +170,22 @@ class DefaultProposalTest {
         IntStream.rangeClosed(1, 4).forEach(fleet::start);
 
         assertThat(fleet.await(client.propose(1, COMMAND, TIMEOUT)).value()).isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void callsThatTimeOutDelayNoOthers(Caller kind) {
+        GroupCaller caller = start(kind);
+        fleet.await(caller.propose(1, COMMAND, TIMEOUT));
+        stage.setDelays(40);
+        for (int ms = 0; ms < 1_500; ms += 10) {
+            if (ms % 50 == 0) {
+                var unused = caller.propose(1, COMMAND, Duration.ofMillis(50 + ms / 15));
+            }
+            writes.add(caller.propose(1, COMMAND, Duration.ofMillis(260)));
+            stage.runFor(10);
+        }
+        assertThat(writes.stream().map(write -> fleet.await(write).value())).isSorted();
     }
 
     @Test
