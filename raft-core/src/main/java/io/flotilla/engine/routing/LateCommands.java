@@ -4,6 +4,7 @@ import static io.flotilla.engine.routing.RequestTable.State.FORWARDED;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.codec.GroupCall;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.RequestCodec;
@@ -14,6 +15,7 @@ import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.model.EntryKind;
 import io.flotilla.replica.Replica;
+import io.flotilla.request.GroupCallRequest;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.Request;
 import io.flotilla.request.SessionAttempt;
@@ -27,7 +29,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Ends the wait for a forwarded session entry if its group gets another leader, or its host falls silent or does not
- * have it. Its session then repeats it. An entry that is only slow keeps waiting. Owned by the step worker.
+ * have it. Its session then repeats it. An entry that is only slow keeps waiting. A search for the leader, on which a
+ * client's repetition depends, also ends with a new leader or a silent host. Owned by the step worker.
  *
  * <p>Request ids rise, so the next id at each sweep tells the age of all forwarded requests, at no cost per request.
  */
@@ -108,7 +111,7 @@ final class LateCommands {
         Map<Long, Lost> lostByGroup = new TreeMap<>();
         for (long requestId : table.keysBelow(FORWARDED, sweptIds[1])) {
             Entry entry = table.first(FORWARDED, requestId);
-            if (entry == null || !isSessionEntry(entry.request())) {
+            if (entry == null || !isWatched(entry.request())) {
                 continue;
             }
             long groupId = entry.request().groupId();
@@ -122,7 +125,7 @@ final class LateCommands {
         }
         List<Entry> ended = table.takeIf(FORWARDED, each -> {
             Lost lost = lostByGroup.get(each.request().groupId());
-            return lost != null && lost.host.equals(each.host()) && isSessionEntry(each.request());
+            return lost != null && lost.host.equals(each.host()) && isWatched(each.request());
         });
         for (Entry entry : ended) {
             fail.accept(
@@ -148,7 +151,7 @@ final class LateCommands {
         if (outbound.links().isSilent(host, outbound.links().timings().electionTimeoutNs() / 4, sweptNs)) {
             outbound.probe(host);
         }
-        if (requestId >= sweptIds[CHECKED_SWEEPS] || sweeps % PROBED_SWEEPS != 0) {
+        if (!isSessionEntry(request) || requestId >= sweptIds[CHECKED_SWEEPS] || sweeps % PROBED_SWEEPS != 0) {
             return null;
         }
         if (!isLocal) {
@@ -185,6 +188,11 @@ final class LateCommands {
 
     private static FlotillaException error(String problem) {
         return new FlotillaException.LeadershipLost(Outcome.UNKNOWN, problem);
+    }
+
+    private static boolean isWatched(Request request) {
+        return isSessionEntry(request)
+                || (request instanceof GroupCallRequest<?> call && call.call() instanceof GroupCall.FindLeader);
     }
 
     static boolean isSessionEntry(Request request) {

@@ -27,6 +27,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The default {@code propose} applies each command once and in order, and repeats it only after a fault. */
 class DefaultProposalTest {
@@ -186,6 +187,26 @@ class DefaultProposalTest {
             stage.runFor(10);
         }
         assertThat(writes.stream().map(write -> fleet.await(write).value())).isSorted();
+    }
+
+    /** The client can notice the silence before the follower does, which then forwards the lookup to that host. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 50})
+    void lookupOfAClientDoesNotWaitForASilentLeader(int offsetMs) {
+        GroupCaller client = start(Caller.CLIENT);
+        for (int host = 2; host <= 4; host++) { // connects the client to the followers
+            fleet.await(fleet.host(1).transferLeadership(1, 1 + (host - 1) % 3, TIMEOUT));
+            fleet.await(client.propose(1, COMMAND, TIMEOUT));
+        }
+        stage.runFor(300);
+        stage.setCut("h1", "h5", true);
+        writes.add(client.propose(1, COMMAND, TIMEOUT));
+        stage.runFor(100 + offsetMs);
+        stage.world().hosts().get(0).pause(20_000_000_000L);
+        fleet.until(() -> fleet.leaderOf(1, 2) > 1);
+        long electedMs = stage.nowMs();
+        fleet.await(writes.get(0));
+        assertThat(stage.nowMs() - electedMs).isLessThan(200);
     }
 
     @Test
