@@ -97,6 +97,9 @@ final class SessionPool {
         /** When a waiter last got the session; null if none has. */
         @Nullable
         Long movedNs;
+        /** Why the last opening has failed; null if it has not. */
+        @Nullable
+        String openingProblem;
 
         Queue(long groupId) {
             this.groupId = groupId;
@@ -292,14 +295,15 @@ final class SessionPool {
         }
     }
 
-    /** After a timeout, it tries again if callers that arrived later are still waiting. */
+    /** Times out just before the last caller does, so that it learns the reason. Tries again while callers wait. */
     private void open(Queue queue, long wantedDeadlineNs) {
         long nowNs = requests.nowNs();
-        long timeoutNs = Math.max(MIN_OPEN_NS, wantedDeadlineNs - nowNs);
+        long timeoutNs = Math.max(MIN_OPEN_NS, wantedDeadlineNs - nowNs - EARLY_NS);
         var unused = opener.openSession(queue.groupId, isManaged, Duration.ofNanos(timeoutNs))
                 .whenComplete((opened, cause) -> {
                     boolean failed = cause != null && nowNs + timeoutNs - requests.nowNs() > EARLY_NS;
                     List<Waiter> waiters = failed ? takeAll(queue) : List.of();
+                    setOpeningProblem(queue, cause);
                     endStep(queue, (ClientSession) opened);
                     serve(queue);
                     if (cause != null) {
@@ -307,6 +311,16 @@ final class SessionPool {
                         waiters.forEach(waiter -> waiter.user.fail(failure));
                     }
                 });
+    }
+
+    private synchronized void setOpeningProblem(Queue queue, @Nullable Throwable cause) {
+        queue.openingProblem =
+                cause == null ? null : Futures.toFlotillaException(cause).getMessage();
+    }
+
+    private synchronized @Nullable String openingProblem(long groupId) {
+        Queue queue = queues.get(groupId);
+        return queue == null ? null : queue.openingProblem;
     }
 
     private synchronized List<Waiter> takeAll(Queue queue) {
@@ -384,7 +398,8 @@ final class SessionPool {
                         + (session.holdsCommands()
                                 ? "commands that must be repeated; "
                                 : Limits.SESSION_WINDOW + " earlier ones; propose less, or ");
-        return new FlotillaException.DeadlineExceeded(Outcome.NOT_APPLIED, problem + requests.timeoutRemedy(groupId));
+        String reason = Objects.requireNonNullElse(openingProblem(groupId), requests.timeoutRemedy(groupId));
+        return new FlotillaException.DeadlineExceeded(Outcome.NOT_APPLIED, problem + reason);
     }
 
     /**

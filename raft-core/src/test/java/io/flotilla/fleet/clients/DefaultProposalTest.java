@@ -240,6 +240,18 @@ class DefaultProposalTest {
     }
 
     @Test
+    void firstWriteTellsWhyItsSessionDidNotOpen() {
+        assertThat(fleet.failure(start(Caller.CLIENT).propose(7, COMMAND, TIMEOUT)))
+                .hasMessageContaining("no running replica of group 7");
+
+        service.throwing.addAll(Fleet.HOSTS);
+        fleet.failure(fleet.host(1).propose(1, COMMAND, TIMEOUT, Routing.FORWARD));
+        stage.runFor(5_000);
+
+        assertThat(fleet.failure(fleet.host(2).propose(1, COMMAND, TIMEOUT))).hasMessageContaining("planted");
+    }
+
+    @Test
     void clientMakesRawProposalsOnlyWithForwarding() {
         GroupCaller client = start(Caller.CLIENT);
         fleet.await(client.propose(1, COMMAND, TIMEOUT, Routing.FORWARD));
