@@ -1,10 +1,10 @@
 package io.flotilla.replica;
 
-import java.util.function.Predicate;
 import io.flotilla.request.ReadRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /** Reads with a known read index, which wait until that index is applied. Owned by the step worker. */
 final class IndexedReads {

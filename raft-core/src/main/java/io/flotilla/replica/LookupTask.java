@@ -1,12 +1,12 @@
 package io.flotilla.replica;
 
-import java.util.stream.Stream;
 import io.flotilla.FlotillaException;
 import io.flotilla.request.HeldWakes;
 import io.flotilla.request.ReadRequest;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the state machine's lookup for reads whose index is applied, and completes them. */
@@ -125,7 +125,10 @@ public final class LookupTask implements GroupWork {
         try {
             answer = read.query() == ReadRequest.BARRIER
                     ? null
-                    : handle.machine().lookup(read.query(), () -> read.isDone() || handle.machine().isStopping());
+                    : handle.machine()
+                            .lookup(
+                                    read.query(),
+                                    () -> read.isDone() || handle.machine().isStopping());
         } catch (Throwable e) { // an exception in user code fails the read, not the thread
             failure = handle.lookupFailure(e);
         }

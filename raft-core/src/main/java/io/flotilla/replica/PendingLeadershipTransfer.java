@@ -104,7 +104,7 @@ final class PendingLeadershipTransfer {
 
     private boolean mustAwaitCalls() {
         long waitNs = request.isOptional() ? Long.MAX_VALUE : awaitCallsUntilNs - services.nowNs();
- if (!replica.handOver().pauseCalls(request.isUrgent() ? 0 : waitNs) || request.isUrgent()) {
+        if (!replica.handOver().pauseCalls(request.isUrgent() ? 0 : waitNs) || request.isUrgent()) {
             return false;
         } else if (services.nowNs() - awaitCallsUntilNs < 0) {
             return true;

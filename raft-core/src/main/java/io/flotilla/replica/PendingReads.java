@@ -1,12 +1,12 @@
 package io.flotilla.replica;
 
-import java.util.function.Predicate;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.request.Request;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * The linearizable reads of one replica. Reads that arrive in one iteration form a batch with one read id. A batch

@@ -1,6 +1,5 @@
 package io.flotilla.replica;
 
-import io.flotilla.statemachine.StoppedException;
 import io.flotilla.CommandFailure;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
@@ -21,6 +20,7 @@ import io.flotilla.request.RequestMemory;
 import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.rsm.SkippedEntries;
 import io.flotilla.statemachine.CommandFailedException;
+import io.flotilla.statemachine.StoppedException;
 import io.flotilla.statemachine.directory.StateHome;
 import java.util.Locale;
 import java.util.SortedMap;
@@ -264,7 +264,7 @@ public final class ReplicaHandle {
                     cause);
         }
         return machine.isClosed() || (machine.isStopping() && cause instanceof StoppedException)
- ? new FlotillaException.Unavailable(
+                ? new FlotillaException.Unavailable(
                         Outcome.NOT_APPLIED, key() + " the state machine is closed: " + statusText(), cause)
                 : new FlotillaException.LookupFailed(cause);
     }

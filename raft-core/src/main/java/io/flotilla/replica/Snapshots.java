@@ -692,6 +692,8 @@ public final class Snapshots implements RetainedLog.Owner {
         SnapshotRecord newest = handle.snapshot();
         long unknown = Math.max(0, startIndex - (newest == null ? 0 : newest.index()));
         long earlier = Math.min(unknown, Integer.MAX_VALUE) * Limits.MAX_PAYLOAD_BYTES;
-        return feed.appliedBytes() - savedBytes + Math.min(earlier, handle.machine().openedBytes());
+        return feed.appliedBytes()
+                - savedBytes
+                + Math.min(earlier, handle.machine().openedBytes());
     }
 }

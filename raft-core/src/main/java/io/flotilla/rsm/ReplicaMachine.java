@@ -171,7 +171,7 @@ public final class ReplicaMachine {
         reading.restore(hasRead, recorder);
     }
 
-        private record Home(StateHome place, long openedBytes) {}
+    private record Home(StateHome place, long openedBytes) {}
 
     /** @param openedBytes see {@link #openedBytes} */
     public void setHome(@Nullable StateHome place, long openedBytes) {

@@ -1,6 +1,7 @@
 package io.flotilla.statemachine;
 
 import io.flotilla.statemachine.managed.LookupHold;
+
 /** Tells a long operation of a state machine that it should end, usually because the replica stops. Thread safe. */
 @FunctionalInterface
 public interface StopSignal {

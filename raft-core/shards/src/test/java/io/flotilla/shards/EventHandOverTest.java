@@ -1,7 +1,5 @@
 package io.flotilla.shards;
 
-import java.util.TreeMap;
-import java.util.Map;
 import static io.flotilla.shards.BlockingCalls.FOREVER;
 import static io.flotilla.shards.Providers.charge;
 import static io.flotilla.shards.Providers.mail;
@@ -12,6 +10,8 @@ import io.flotilla.entities.EntityClient;
 import io.flotilla.shards.Providers.Job;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -92,8 +92,10 @@ class EventHandOverTest extends ShardFaults {
         cluster.stage.runFor(3_000);
 
         assertThat(leader()).isNotEqualTo(old);
-        assertThat(sentMs).hasSizeGreaterThan(50).allSatisfy((number, ms) ->
-                assertThat(providers.chargedMs.get(number)).isLessThan(ms + 2_000));
+        assertThat(sentMs)
+                .hasSizeGreaterThan(50)
+                .allSatisfy((number, ms) ->
+                        assertThat(providers.chargedMs.get(number)).isLessThan(ms + 2_000));
         assertThat(providers.doubled).isEmpty();
     }
 

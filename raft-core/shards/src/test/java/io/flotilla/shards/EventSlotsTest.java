@@ -104,8 +104,8 @@ class EventSlotsTest extends ShardFaults {
         try (Providers providers = new Providers(cluster, 1)) {
             EntityClient<Job> jobs = providers.start(1);
             emit(jobs, "hung", 4, mail(FOREVER));
- cluster.stage.runFor(10_000);
- cluster.await(jobs.call("a", new Job.Emit(List.of(0, 1), List.of(0L, 0L))));
+            cluster.stage.runFor(10_000);
+            cluster.await(jobs.call("a", new Job.Emit(List.of(0, 1), List.of(0L, 0L))));
             cluster.stage.runFor(20_000);
             assertThat(providers.chargedMs).isEmpty();
 
@@ -128,9 +128,9 @@ class EventSlotsTest extends ShardFaults {
         try (Providers providers = new Providers(cluster, 1)) {
             emit(providers.start(1), "hung", 4, mail(FOREVER));
 
- cluster.stage.runFor(40_000);
+            cluster.stage.runFor(40_000);
 
- assertThat(failures).hasSize(4).hasOnlyElementsOfType(TimeoutException.class);
+            assertThat(failures).hasSize(4).hasOnlyElementsOfType(TimeoutException.class);
         }
     }
 

@@ -1,8 +1,5 @@
 package io.flotilla.engine.routing;
 
-import java.util.Map;
-import java.util.HashMap;
-import java.util.Comparator;
 import static io.flotilla.engine.routing.RequestTable.State.FORWARDED;
 
 import io.flotilla.FlotillaException;
@@ -13,14 +10,15 @@ import io.flotilla.codec.RequestCodec;
 import io.flotilla.engine.flow.Priority;
 import io.flotilla.engine.identity.Peers;
 import io.flotilla.engine.routing.RequestTable.Entry;
-import io.flotilla.engine.runtime.CallbackExecutor;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.replica.Replica;
 import io.flotilla.request.GroupCallRequest;
 import io.flotilla.request.Request;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 
@@ -46,7 +44,7 @@ final class LateReads {
     private final Peers peers;
     private final ActiveReplicas groups;
     private final Outbound outbound;
-    
+
     private final BiConsumer<Request, FlotillaException> fail;
 
     /** The request ids of the queries that were late at the last sweep. */
@@ -64,13 +62,12 @@ final class LateReads {
             Peers peers,
             ActiveReplicas groups,
             Outbound outbound,
-            
             BiConsumer<Request, FlotillaException> fail) {
         this.table = table;
         this.peers = peers;
         this.groups = groups;
         this.outbound = outbound;
-        
+
         this.fail = fail;
     }
 
@@ -81,7 +78,7 @@ final class LateReads {
             return;
         }
         sweptNs = nowNs;
-        
+
         sweepForwarded(sweptIds.length * periodNs, nowNs);
         checkTargets();
         System.arraycopy(sweptIds, 0, sweptIds, 1, sweptIds.length - 1);
@@ -94,7 +91,7 @@ final class LateReads {
         unanswered.remove(new Target(groupId, fromHost));
         if (response.leaderHost().equals(fromHost)) {
             late.tailMap(new Target(groupId, "")).keySet().stream()
-.takeWhile(target -> target.groupId == groupId)
+                    .takeWhile(target -> target.groupId == groupId)
                     .filter(target -> unanswered.getOrDefault(target, 0) > 1)
                     .forEach(this::leave);
         }
@@ -115,7 +112,8 @@ final class LateReads {
                 if (requestId < sweptIds[2]) {
                     checkForLoss(requestId, entry);
                 }
-                late.computeIfAbsent(new Target(entry.request().groupId(), entry.host()), any -> new ArrayList<>()).add(requestId);
+                late.computeIfAbsent(new Target(entry.request().groupId(), entry.host()), any -> new ArrayList<>())
+                        .add(requestId);
             }
         }
     }
@@ -172,7 +170,7 @@ final class LateReads {
 
     private void end(long requestId, Entry entry, FlotillaException cause) {
         table.take(FORWARDED, requestId);
-        
+
         fail.accept(entry.request(), cause);
     }
 

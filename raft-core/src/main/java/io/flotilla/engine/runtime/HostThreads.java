@@ -70,8 +70,8 @@ public final class HostThreads {
         long stuckNs = TimeUnit.MILLISECONDS.toNanos(config.stuckAfterMs());
         long longNs = BACKGROUND_STUCK_NS;
         int few = BACKGROUND_THREADS;
-        applyPool = addImpatient(TaskPool.forReplicas("apply",  config.applyWorkers(), stuckNs, clock));
-        readPool = addImpatient(TaskPool.forReplicas("read",  config.readWorkers(), stuckNs, clock));
+        applyPool = addImpatient(TaskPool.forReplicas("apply", config.applyWorkers(), stuckNs, clock));
+        readPool = addImpatient(TaskPool.forReplicas("read", config.readWorkers(), stuckNs, clock));
         callbackPool = add(new TaskPool("callback", config.applyWorkers(), stuckNs, clock));
         cleanups = addImpatient(TaskPool.onDemand("cleanup", few, longNs, clock, "ReplicaResolver.deleteState"));
         snapshots = new SnapshotThreads(config.applyWorkers(), clock);
@@ -118,7 +118,7 @@ public final class HostThreads {
         List<String> text = new ArrayList<>();
         for (TaskPool pool : pools) {
             text.addAll(pool.describeStuckTasks());
- text.addAll(pool.describeSlowGroups());
+            text.addAll(pool.describeSlowGroups());
             text.addAll(pool.describeStalledTasks(stalledNs));
         }
         return text;

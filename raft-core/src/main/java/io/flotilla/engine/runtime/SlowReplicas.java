@@ -1,7 +1,5 @@
 package io.flotilla.engine.runtime;
 
-import java.util.function.Supplier;
-import java.util.Objects;
 import io.flotilla.FlotillaException;
 import io.flotilla.replica.GroupWork;
 import io.flotilla.replica.LookupTask;
@@ -11,6 +9,8 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,12 +18,11 @@ import org.jspecify.annotations.Nullable;
  * share a part of the pool's threads, so that the rest serves other replicas. Guarded by the pool's lock.
  */
 final class SlowReplicas {
-    
 
     /** The limit for the waiting lookups of one replica. */
- private static final int MAX_WAITING = 4_096;
+    private static final int MAX_WAITING = 4_096;
 
- private static final long REMEMBER_NS = 60_000_000_000L;
+    private static final long REMEMBER_NS = 60_000_000_000L;
 
     private static final class Slow {
         final ArrayDeque<GroupWork> waiting = new ArrayDeque<>(0);
@@ -43,11 +42,11 @@ final class SlowReplicas {
     private final Map<ReplicaHandle, Slow> slow = new LinkedHashMap<>();
 
     /** The tasks of forgotten replicas. */
- private final ArrayDeque<GroupWork> released = new ArrayDeque<>(0);
+    private final ArrayDeque<GroupWork> released = new ArrayDeque<>(0);
 
- private volatile boolean isEmpty = true;
- /** May stay true after the last task has left. */
- private volatile boolean hasWaiting;
+    private volatile boolean isEmpty = true;
+    /** May stay true after the last task has left. */
+    private volatile boolean hasWaiting;
 
     SlowReplicas(int poolThreads) {
         maxThreads = Math.max(32, 2 * poolThreads);

@@ -1,7 +1,5 @@
 package io.flotilla.engine.runtime;
 
-import org.slf4j.event.Level;
-import java.util.function.Predicate;
 import io.flotilla.FlotillaException;
 import io.flotilla.config.Limits;
 import io.flotilla.replica.GroupWork;
@@ -19,16 +17,16 @@ import io.flotilla.statemachine.StateMachineKind;
 import java.lang.invoke.VarHandle;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.agrona.concurrent.ManyToManyConcurrentArrayQueue;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * A thread pool with a shared queue for user code. Separate pools apply entries, complete futures, run lookups, and
@@ -132,9 +130,9 @@ public final class TaskPool {
         this.taskName = taskName;
         this.stuckNs = stuckNs;
         this.clock = clock;
-        
+
         slow = new SlowReplicas(count);
- workers = new ApplyWorker[count];
+        workers = new ApplyWorker[count];
         for (int i = 0; i < count; i++) {
             workers[i] = new ApplyWorker(started++);
         }
@@ -272,8 +270,8 @@ public final class TaskPool {
     /** Looks for tasks that have made no progress for too long. Called periodically by step workers. */
     public synchronized void checkForStuckTasks(long nowNs) {
         if (slow.expire(nowNs)) {
- wakeOne();
- }
+            wakeOne();
+        }
         for (ApplyWorker worker : workers) {
             worker.checkForStuckTasks(nowNs);
         }
@@ -475,8 +473,8 @@ public final class TaskPool {
         private volatile @Nullable Runnable current;
         /** Describes the running task if it is stuck. */
         private volatile @Nullable String stuck;
- /** Whether that task keeps its owner from other work. Guarded by the pool's lock. */
- private boolean stopsItsOwner;
+        /** Whether that task keeps its owner from other work. Guarded by the pool's lock. */
+        private boolean stopsItsOwner;
         /** Whether a replacement thread was started. If so, this thread exits when its task returns. */
         private volatile boolean retired;
         /** Whether the thread has ended with an exception. Guarded by the pool's lock. */
@@ -518,7 +516,7 @@ public final class TaskPool {
             if (retired) {
                 setIdle(false);
                 boolean stays = leaveOrBecomeSpare();
- wakeOne(); // this thread may have been woken for a task, or a slow replica may wait for it
+                wakeOne(); // this thread may have been woken for a task, or a slow replica may wait for it
                 if (!stays) {
                     stop(0);
                 }
@@ -554,8 +552,8 @@ public final class TaskPool {
             int done = 0;
             while (done < TASKS_PER_ITERATION && !retired) {
                 Runnable work = slow.isEmpty() ? queue.poll() : takeBesideSlowReplicas();
- if (work == null) {
- break;
+                if (work == null) {
+                    break;
                 }
                 setIdle(false);
                 current = work;
@@ -569,7 +567,7 @@ public final class TaskPool {
                 // An interrupt flag set by user code must not reach another group's code.
                 Thread.interrupted();
                 current = null;
-                
+
                 if (stuck != null) {
                     publishReturn(work);
                 }
@@ -692,10 +690,11 @@ public final class TaskPool {
                 return;
             }
             String whose = now instanceof GroupWork work
-                    ? (stopsItsOwner ? "the state machine of " : "a lookup of ") + work.handle().key()
+                    ? (stopsItsOwner ? "the state machine of " : "a lookup of ")
+                            + work.handle().key()
                     : taskName;
-            String text = (stopsItsOwner ? "STUCK: " : "") + whose + " has not returned for " + (nowNs - seenNs) / 1_000_000 + " ms (thread "
-                    + roleName() + ")";
+            String text = (stopsItsOwner ? "STUCK: " : "") + whose + " has not returned for "
+                    + (nowNs - seenNs) / 1_000_000 + " ms (thread " + roleName() + ")";
             stuck = text;
             if (stopsItsOwner && now instanceof GroupWork work) {
                 work.handle().publishStuck(text);
@@ -704,9 +703,11 @@ public final class TaskPool {
             if (retired && now instanceof GroupWork work) {
                 work.releaseThread();
             }
-            LOG.atLevel(stopsItsOwner ? Level.ERROR : Level.WARN).log("{}; {}",
-                    text,
-                    retired ? "started a replacement thread" : "the limit of replacement threads is reached");
+            LOG.atLevel(stopsItsOwner ? Level.ERROR : Level.WARN)
+                    .log(
+                            "{}; {}",
+                            text,
+                            retired ? "started a replacement thread" : "the limit of replacement threads is reached");
             if (current != now) {
                 // The task has returned in the meantime, possibly before it was marked as stuck.
                 publishReturn(now);
@@ -718,8 +719,8 @@ public final class TaskPool {
                 if (stuck != null) {
                     LOG.info("the stuck call has returned: {}", stuck);
                     stuck = null;
- if (stopsItsOwner && work instanceof GroupWork ofGroup) {
- ofGroup.handle().publishStuck(null);
+                    if (stopsItsOwner && work instanceof GroupWork ofGroup) {
+                        ofGroup.handle().publishStuck(null);
                         // The next check decides again whether the replica's remaining tasks stop it.
                         Stream.of(workers)
                                 .filter(other -> other.current instanceof GroupWork task
@@ -728,8 +729,8 @@ public final class TaskPool {
                                     other.stuck = null;
                                     other.stopsItsOwner = false;
                                 });
- }
- stopsItsOwner = false;
+                    }
+                    stopsItsOwner = false;
                 }
             }
         }

@@ -118,7 +118,9 @@ final class ClientRouter implements ServerConnection.Events {
             onPiece(connection, call, piece);
             return;
         } else if (response instanceof HostResponse.Failed failed) {
-            failure = call.request instanceof HostCallRequest ? ForwardedFailure.toServiceException(failed) : ForwardedFailure.toException(failed, call.groupId);
+            failure = call.request instanceof HostCallRequest
+                    ? ForwardedFailure.toServiceException(failed)
+                    : ForwardedFailure.toException(failed, call.groupId);
             if (route != null && RetryRules.isAboutServer(failure)) {
                 if (failure.outcome() == Outcome.NOT_APPLIED || call.isReadOnly()) {
                     routes.retry(route, call, failure);

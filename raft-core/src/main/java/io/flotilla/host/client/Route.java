@@ -25,8 +25,6 @@ final class Route {
     /** The host that the last successful lookup has named. */
     String lastLeader = "";
 
-    
-
     /** The weight of the calls that have a connection. */
     long sentBytes;
     /** The newest command that has a connection, and when it got that; null once it has left the connection. */

@@ -80,7 +80,7 @@ public record HostStatus(
                 || isExtra(handle)
                 || (handle.status().isReady()
                         && !isCatchingUp(handle)
- && !(handle.serving() == ServingState.BEHIND && peersKeepUp(handle)));
+                        && !(handle.serving() == ServingState.BEHIND && peersKeepUp(handle)));
     }
 
     /**

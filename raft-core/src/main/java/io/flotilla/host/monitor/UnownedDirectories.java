@@ -71,7 +71,7 @@ final class UnownedDirectories {
     private boolean isUnowned(Path root, Path entry) throws IOException {
         Matcher name = NAME.matcher(String.valueOf(entry.getFileName()));
         if (!name.matches()) {
- return entry.equals(ReplicaDirectory.ofSharedStore(root).path()) && directories.hasLeftStore(root);
+            return entry.equals(ReplicaDirectory.ofSharedStore(root).path()) && directories.hasLeftStore(root);
         }
         ReplicaKey key = new ReplicaKey(Long.parseLong(name.group(1)), Long.parseLong(name.group(2)));
         // In this order, because a directory is forgotten only after it is deleted.

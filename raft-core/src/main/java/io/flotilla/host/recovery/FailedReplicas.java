@@ -183,7 +183,7 @@ public final class FailedReplicas {
                 || !entry.key().equals(key)
                 || !needsReplacement(key.groupId())
                 || spaceRestarts.isAboutToRestart(key.groupId())
- || host.lifecycle().directories.isForeign(key)
+                || host.lifecycle().directories.isForeign(key)
                 || !host.canDeleteState(entry)) {
             return false;
         }

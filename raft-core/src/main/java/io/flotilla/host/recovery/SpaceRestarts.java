@@ -1,9 +1,9 @@
 package io.flotilla.host.recovery;
 
-import java.util.concurrent.ConcurrentSkipListSet;
 import io.flotilla.replica.ReplicaHandle;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListSet;
 
 /**
  * Restarts the replicas that a full state disk or a failed shared store has stopped, or has kept from starting, once
@@ -18,10 +18,10 @@ final class SpaceRestarts {
 
     private final RecoveryContext host;
     private final Set<Long> waiting = new ConcurrentSkipListSet<>();
- /** When a state disk was last seen to be low. */
- private volatile long lowNs;
+    /** When a state disk was last seen to be low. */
+    private volatile long lowNs;
 
- private long pauseNs = FIRST_PAUSE_NS;
+    private long pauseNs = FIRST_PAUSE_NS;
     private boolean anyWaited;
     private long restartedNs;
     private long dueNs;
@@ -29,16 +29,16 @@ final class SpaceRestarts {
     SpaceRestarts(RecoveryContext host) {
         this.host = host;
         this.restartedNs = host.nowNs() - 2 * MAX_PAUSE_NS;
- this.lowNs = restartedNs;
+        this.lowNs = restartedNs;
     }
 
     /** Call periodically, with the groups whose replica has failed and is not being rebuilt. */
     void poll(Set<Long> failed) {
         long nowNs = host.nowNs();
         if (host.snapshots().space().isStateDiskLow()) {
- lowNs = nowNs;
- }
- waiting.removeIf(this::hasEnded);
+            lowNs = nowNs;
+        }
+        waiting.removeIf(this::hasEnded);
         failed.stream().filter(this::lacksSpace).forEach(waiting::add);
         Set<Long> ready = new TreeSet<>(waiting);
         ready.retainAll(failed);

@@ -1,7 +1,5 @@
 package io.flotilla.fleet.clients;
 
-import java.util.function.Function;
-import io.flotilla.HostCalls;
 import static io.flotilla.Outcome.NOT_APPLIED;
 import static io.flotilla.fleet.Fleet.COMMAND;
 import static io.flotilla.fleet.Fleet.TIMEOUT;
@@ -16,6 +14,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.GroupCaller;
 import io.flotilla.GroupClient;
 import io.flotilla.GroupCodec;
+import io.flotilla.HostCalls;
 import io.flotilla.LogEntry;
 import io.flotilla.LogPosition;
 import io.flotilla.Outcome;
@@ -28,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -121,17 +121,23 @@ class ClientCallsTest {
         assertThat(service.stage.nowMs() - startMs).isLessThan(4_000);
     }
 
-        @Test
+    @Test
     void errorOfAServiceKeepsItsTypeAndItsGroup() {
         HostCalls.Service failing = request -> CompletableFuture.failedFuture(
-                request.length == 0 ? new FlotillaException.GroupDestroyed(NOT_APPLIED, 7) : new FlotillaException.UnknownGroup(8));
+                request.length == 0
+                        ? new FlotillaException.GroupDestroyed(NOT_APPLIED, 7)
+                        : new FlotillaException.UnknownGroup(8));
         fleet.host(1).calls().register("fail", ClientAccess.Role.READER, failing);
         List<Function<byte[], CompletableFuture<byte[]>>> callers = List.of(
                 request -> client.call("h1", "fail", request, TIMEOUT),
                 request -> fleet.host(2).calls().call("h1", "fail", request, TIMEOUT));
         for (var caller : callers) {
-            assertThat(fleet.failure(caller.apply(new byte[0]))).isInstanceOf(FlotillaException.GroupDestroyed.class).hasMessageContaining("group 7 ");
-            assertThat(fleet.failure(caller.apply(new byte[1]))).isInstanceOf(FlotillaException.UnknownGroup.class).hasMessageContaining("group 8");
+            assertThat(fleet.failure(caller.apply(new byte[0])))
+                    .isInstanceOf(FlotillaException.GroupDestroyed.class)
+                    .hasMessageContaining("group 7 ");
+            assertThat(fleet.failure(caller.apply(new byte[1])))
+                    .isInstanceOf(FlotillaException.UnknownGroup.class)
+                    .hasMessageContaining("group 8");
         }
     }
 

@@ -1,7 +1,6 @@
 package io.flotilla.fleet.failures;
 
 import io.flotilla.config.NodeHostConfig;
-import java.util.function.BiConsumer;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.statemachine.CommandBatch;
 import io.flotilla.statemachine.DirectoryStateMachine;
@@ -16,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 
 /** A fleet of counters in directories, which make the mistakes that a test chooses for each host. */
 final class FileCounters {

@@ -251,7 +251,8 @@ class SlowReadsTest {
 
         for (int second = 0; second < 25; second++) {
             reads.clear();
-            IntStream.range(2, 12).forEach(group -> reads.add(fleet.host(4).query(group, QUERY, Duration.ofSeconds(5))));
+            IntStream.range(2, 12)
+                    .forEach(group -> reads.add(fleet.host(4).query(group, QUERY, Duration.ofSeconds(5))));
             fleet.stage.runFor(1_000);
         }
 

@@ -30,10 +30,11 @@ class DirectorySimulationTest {
     void correctCounterPasses(@TempDir Path root) throws Exception {
         MachineMaker counters = (group, replica, disk, stateHash) ->
                 StateMachineFactory.inDirectory(disk.directoryIn(root), (g, r) -> new Counter());
-        Seeds seeds = new Seeds("mvn -B verify -Dtest=DirectorySimulationTest", Setup.of(counters, Clients::new), seed -> {
-            Scenario scenario = Scenario.ofSeed(seed, 5_000);
-            return scenario.withShape(scenario.shape().with(Setting.GROUPS, 1));
-        });
+        Seeds seeds =
+                new Seeds("mvn -B verify -Dtest=DirectorySimulationTest", Setup.of(counters, Clients::new), seed -> {
+                    Scenario scenario = Scenario.ofSeed(seed, 5_000);
+                    return scenario.withShape(scenario.shape().with(Setting.GROUPS, 1));
+                });
         assertThat(seeds.run(1, 12, 2).operations()).isPositive();
     }
 
@@ -66,7 +67,12 @@ class DirectorySimulationTest {
         }
 
         private void store(long index) throws IOException {
-            Files.write(file, ByteBuffer.allocate(2 * Long.BYTES).putLong(count).putLong(index).array());
+            Files.write(
+                    file,
+                    ByteBuffer.allocate(2 * Long.BYTES)
+                            .putLong(count)
+                            .putLong(index)
+                            .array());
         }
 
         @Override

@@ -13,12 +13,12 @@ import org.rocksdb.RocksDB;
  */
 final class NativeLibrary {
     private static final int MIN_MAJOR = 11;
- private static final int MIN_MINOR = 8;
+    private static final int MIN_MINOR = 8;
 
- private NativeLibrary() {}
+    private NativeLibrary() {}
 
     /** @throws IllegalStateException if the class path has an older RocksDB */
- static synchronized void load() {
+    static synchronized void load() {
         // In that variable's directory, the copy has a fixed name, and each start replaces it.
         if (RocksDB.rocksdbVersion() == null && System.getenv("ROCKSDB_SHAREDLIB_DIR") == null) {
             try {
@@ -34,7 +34,8 @@ final class NativeLibrary {
 
     static void requireVersion(int major, int minor) {
         if (major < MIN_MAJOR || (major == MIN_MAJOR && minor < MIN_MINOR)) {
-            throw new IllegalStateException("the class path has RocksDB " + major + "." + minor + ", but Flotilla needs "
+            throw new IllegalStateException("the class path has RocksDB " + major + "." + minor
+                    + ", but Flotilla needs "
                     + MIN_MAJOR + "." + MIN_MINOR + " or later; select that version of org.rocksdb:rocksdbjni in your"
                     + " build, for example under dependencyManagement in Maven");
         }

@@ -1,8 +1,5 @@
 package io.flotilla.rocksdb;
 
-import org.rocksdb.SizeApproximationFlag;
-import org.rocksdb.Range;
-import org.rocksdb.Slice;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.statemachine.DamagedStateException;
 import io.flotilla.statemachine.StopSignal;
@@ -18,7 +15,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.Range;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.SizeApproximationFlag;
+import org.rocksdb.Slice;
 import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
@@ -218,13 +218,15 @@ final class SharedDatabase extends OpenDatabase {
         }
     }
 
-        /** The approximate size of a copy's rows, in files and in memory. */
+    /** The approximate size of a copy's rows, in files and in memory. */
     long bytesOf(long copy) {
         KeySpace keys = KeySpace.ofCopy(copy);
         try (Slice from = new Slice(keys.stored(new byte[0]));
                 Slice to = new Slice(keys.storedBound(null))) {
             return db.getApproximateSizes(
-                    List.of(new Range(from, to)), SizeApproximationFlag.INCLUDE_FILES, SizeApproximationFlag.INCLUDE_MEMTABLES)[0];
+                            List.of(new Range(from, to)),
+                            SizeApproximationFlag.INCLUDE_FILES,
+                            SizeApproximationFlag.INCLUDE_MEMTABLES)[0];
         }
     }
 

@@ -100,12 +100,13 @@ final class SharedHomes implements SharedStore {
             }
         }
 
-                @Override
+        @Override
         public long stateBytes() {
             database.retain();
             try {
                 return database.list(Catalog.prefixOf(groupId, replicaId)).stream()
-                        .mapToLong(row -> database.bytesOf(Catalog.Entry.decode(row.value()).copy()))
+                        .mapToLong(row -> database.bytesOf(
+                                Catalog.Entry.decode(row.value()).copy()))
                         .sum();
             } finally {
                 database.release();

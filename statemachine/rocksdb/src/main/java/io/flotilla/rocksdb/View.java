@@ -1,12 +1,12 @@
 package io.flotilla.rocksdb;
 
-import java.util.concurrent.CancellationException;
 import io.flotilla.statemachine.StopSignal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CancellationException;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;

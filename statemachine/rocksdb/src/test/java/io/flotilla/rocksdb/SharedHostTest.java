@@ -1,9 +1,5 @@
 package io.flotilla.rocksdb;
 
-import io.flotilla.statemachine.Command;
-import java.util.stream.IntStream;
-import java.util.concurrent.atomic.AtomicInteger;
-import io.flotilla.statemachine.testkit.SmallDisk;
 import static io.flotilla.rocksdb.SharedStage.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -19,6 +15,7 @@ import io.flotilla.statemachine.Result;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.directory.Directories;
+import io.flotilla.statemachine.testkit.SmallDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -235,8 +232,6 @@ class SharedHostTest {
             assertThat(files.directory.ballast()).hasSize(ballastBytes);
         }
     }
-
-    
 
     private void switchStore(String id) {
         if (hosts.others.remove(id) == null) {

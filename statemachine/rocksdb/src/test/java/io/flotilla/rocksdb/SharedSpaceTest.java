@@ -1,10 +1,5 @@
 package io.flotilla.rocksdb;
 
-import io.flotilla.statemachine.directory.SharedStore;
-import io.flotilla.statemachine.directory.SharedStores;
-import java.util.Objects;
-import java.util.concurrent.CancellationException;
-import io.flotilla.statemachine.managed.LookupHold;
 import static io.flotilla.rocksdb.Replica.key;
 import static io.flotilla.rocksdb.Replica.noise;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -15,6 +10,9 @@ import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
 import io.flotilla.statemachine.StorageFullException;
 import io.flotilla.statemachine.directory.Directories;
+import io.flotilla.statemachine.directory.SharedStore;
+import io.flotilla.statemachine.directory.SharedStores;
+import io.flotilla.statemachine.managed.LookupHold;
 import io.flotilla.statemachine.managed.ManagedStateMachine;
 import io.flotilla.statemachine.testkit.CommandList;
 import io.flotilla.statemachine.testkit.SmallDisk;
@@ -23,6 +21,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CancellationException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -56,7 +56,7 @@ class SharedSpaceTest {
         machine.update(new CommandList(index, List.of(new byte[0])));
     }
 
-        @Test
+    @Test
     void eachReplicaHasItsOwnSize(@TempDir Path root) throws Exception {
         try (SharedRocksDb store = SharedRocksDb.open(root, Replicas.MEMORY_BYTES);
                 ManagedStateMachine small = open(store, 1);
@@ -105,7 +105,7 @@ class SharedSpaceTest {
         try (SharedRocksDb store = SharedRocksDb.open(root, Replicas.MEMORY_BYTES);
                 ManagedStateMachine machine = open(store, 1)) {
             add(machine, 1);
-add(machine, 2);
+            add(machine, 2);
             LookupHold hold = LookupHold.enter(() -> {}, () -> true);
             try {
                 assertThatThrownBy(() -> machine.lookup("rows")).isInstanceOf(CancellationException.class);

@@ -1,6 +1,5 @@
 package io.flotilla.statemachine.directory;
 
-import java.nio.file.LinkOption;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import java.io.IOException;
@@ -8,6 +7,7 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -139,7 +139,7 @@ public final class ReplicaDirectory implements StateHome {
                 && Directories.list(path).stream().anyMatch(entry -> Files.isDirectory(entry.resolve("state")));
     }
 
-        @Override
+    @Override
     public long stateBytes() throws IOException {
         String live = live();
         return live == null ? 0 : bytesIn(stateOf(live));

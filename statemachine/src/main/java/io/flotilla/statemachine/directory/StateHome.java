@@ -26,7 +26,7 @@ public interface StateHome {
     /** Whether the replica has a state. */
     boolean hasState() throws IOException;
 
-        /** The approximate size of the replica's state, in bytes. The state machine may be open. */
+    /** The approximate size of the replica's state, in bytes. The state machine may be open. */
     long stateBytes() throws IOException;
 
     /** Deletes the replica's state. Durable on return. The state machine must be closed. */

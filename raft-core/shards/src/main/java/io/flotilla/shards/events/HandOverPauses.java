@@ -1,19 +1,19 @@
 package io.flotilla.shards.events;
 
-import java.util.stream.Collectors;
-import java.util.function.Predicate;
-import java.util.HashSet;
-import org.jspecify.annotations.Nullable;
 import io.flotilla.request.LeaderCalls;
 import io.flotilla.shards.ShardScheduler;
 import io.flotilla.shards.format.ShardIds;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Pauses a group's event handlers before a planned change of leader, and tells the host when the results of the running
@@ -30,9 +30,9 @@ public final class HandOverPauses implements LeaderCalls {
     private static final long POLL_MS = 20;
 
     /** A call is slow after this time. It is also the last moment of a wait. */
- private static final long SLOW_MS = 1_000;
+    private static final long SLOW_MS = 1_000;
 
- /** A balancer pauses a group for this much longer than its calls have lately taken. */
+    /** A balancer pauses a group for this much longer than its calls have lately taken. */
     private static final long MARGIN_MS = 500;
     /** The longest call for which a balancer pauses a group. */
     private static final long LONG_CALL_MS = 7_000;
@@ -43,11 +43,11 @@ public final class HandOverPauses implements LeaderCalls {
     static final class Call {
         private final long group;
         private final HandlerSlots.Ticket slot;
- private final long sinceMs;
+        private final long sinceMs;
 
- private Call(long group, HandlerSlots.Ticket slot, long sinceMs) {
- this.group = group;
- this.slot = slot;
+        private Call(long group, HandlerSlots.Ticket slot, long sinceMs) {
+            this.group = group;
+            this.slot = slot;
             this.sinceMs = sinceMs;
         }
     }
@@ -75,8 +75,8 @@ public final class HandOverPauses implements LeaderCalls {
 
     /** When a service that stops gives up its wait; the maximum while it runs. */
     private volatile long stopAtMs = Long.MAX_VALUE;
- /** The pause of all groups in a stop. No leadership moves until it ends, so they have their last moment together. */
- private volatile Pause stopPause = NONE;
+    /** The pause of all groups in a stop. No leadership moves until it ends, so they have their last moment together. */
+    private volatile Pause stopPause = NONE;
 
     public HandOverPauses(Duration longestWait, ShardScheduler scheduler) {
         this.longestWaitMs = longestWait.toMillis();
@@ -94,7 +94,11 @@ public final class HandOverPauses implements LeaderCalls {
         long sinceMs = continues ? old.sinceMs : nowMs;
         long leftMs = Math.min(sinceMs + longestWaitMs, stopAtMs) - nowMs;
         Pause pause = widen(
-                new Pause(sinceMs, nowMs + TimeUnit.NANOSECONDS.toMillis(forNs), continues ? old.slowTypes : Set.of(), false),
+                new Pause(
+                        sinceMs,
+                        nowMs + TimeUnit.NANOSECONDS.toMillis(forNs),
+                        continues ? old.slowTypes : Set.of(),
+                        false),
                 call -> call.group == groupId,
                 Math.min(leftMs, TimeUnit.NANOSECONDS.toMillis(waitNs)));
         pauses.put(groupId, pause);
@@ -124,7 +128,7 @@ public final class HandOverPauses implements LeaderCalls {
     }
 
     Call onCall(long group, HandlerSlots.Ticket slot) {
- Call call = new Call(group, slot, scheduler.nowMs());
+        Call call = new Call(group, slot, scheduler.nowMs());
         calls.add(call);
         return call;
     }
@@ -166,7 +170,8 @@ public final class HandOverPauses implements LeaderCalls {
     private synchronized void awaitIdle(CompletableFuture<Boolean> done) {
         long leftMs = stopAtMs - scheduler.nowMs();
         stopPause = widen(new Pause(0, Long.MAX_VALUE, stopPause.slowTypes, false), any -> true, leftMs);
-        if (leftMs > 0 && (!stopPause.ofAllTypes || leaders.values().stream().anyMatch(BooleanSupplier::getAsBoolean))) {
+        if (leftMs > 0
+                && (!stopPause.ofAllTypes || leaders.values().stream().anyMatch(BooleanSupplier::getAsBoolean))) {
             scheduler.schedule(POLL_MS, () -> awaitIdle(done));
         } else {
             done.complete(true);

@@ -1,9 +1,9 @@
 package io.flotilla.shards.events;
 
-import io.flotilla.shards.EventSink;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.flotilla.shards.Event;
+import io.flotilla.shards.EventSink;
 import io.flotilla.shards.format.EachEvent;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.RowKeys;
@@ -252,7 +252,7 @@ public final class HandlerRelay implements EventDelivery {
     }
 
     private boolean mustPause(@Nullable String type) {
- return pauses.isPaused(group, type) || deletions.isFull();
+        return pauses.isPaused(group, type) || deletions.isFull();
     }
 
     private boolean hasRoom(int maxOthers) {
@@ -317,7 +317,7 @@ public final class HandlerRelay implements EventDelivery {
             byte[] query;
             synchronized (HandlerRelay.this) {
                 if (!leading || mustPause(type)) {
- releaseTicket();
+                    releaseTicket();
                     return completedFuture(REFUSED_MS);
                 } else if (ticket == null && type != null) {
                     ticket = slots.request(type, lane.task::wake);
@@ -436,15 +436,15 @@ public final class HandlerRelay implements EventDelivery {
             EachEvent each = inSlot(slot, event -> {
                 isBetweenEvents.set(false);
                 running.add(event.id());
-                
+
                 try {
                     deletions.addHandled(new HandledEvent(receipts.next(), call(next.next(), event)));
                 } finally {
-                    
+
                     running.remove(event.id());
                 }
                 isBetweenEvents.set(true);
- });
+            });
             return lane.retry(
                     each,
                     page.events().subList(0, handlers.size()),
@@ -493,7 +493,7 @@ public final class HandlerRelay implements EventDelivery {
             EachEvent giveUp = inSlot(slot, each -> {
                 Objects.requireNonNull(context.undeliverable()).handler().accept(each, cause);
                 deletions.addHandled(HandledEvent.withoutReply(receipt));
- });
+            });
             return lane.retry(giveUp, List.of(event), range.blockedInHandler)
                     .thenApply(handled -> handled.accepted() == 1 ? handled : failed);
         }

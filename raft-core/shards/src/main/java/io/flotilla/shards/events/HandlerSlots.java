@@ -21,9 +21,9 @@ public final class HandlerSlots {
     private static final int RESERVE_DIVISOR = 8;
 
     /** The running calls of a type, with those that have timed out, are at most this many times the slots. */
- private static final int CALLS_PER_SLOT = 4;
+    private static final int CALLS_PER_SLOT = 4;
 
- private static final class Type {
+    private static final class Type {
         final String name;
         final Set<Ticket> waiting = new LinkedHashSet<>();
         int held;
@@ -109,7 +109,7 @@ public final class HandlerSlots {
 
     private final int slots;
     private final int slotsOfType;
- private final long callsOfType;
+    private final long callsOfType;
 
     // Guarded by this.
     private final Map<String, Type> types = new LinkedHashMap<>();
@@ -119,7 +119,7 @@ public final class HandlerSlots {
     public HandlerSlots(int slots, int types) {
         this.slots = slots;
         this.slotsOfType = types > 1 ? slots - slots / RESERVE_DIVISOR : slots;
- this.callsOfType = (long) CALLS_PER_SLOT * slots;
+        this.callsOfType = (long) CALLS_PER_SLOT * slots;
     }
 
     /** @param onGranted runs under a lock, and not if the ticket is granted at once */
@@ -153,9 +153,7 @@ public final class HandlerSlots {
 
     private void grant() {
         while (true) {
- Type next = types.values().stream().filter(this::mayStart)
-                    .min(NEXT)
-                    .orElse(null);
+            Type next = types.values().stream().filter(this::mayStart).min(NEXT).orElse(null);
             if (next == null) {
                 return;
             }

@@ -1,12 +1,12 @@
 package io.flotilla.shards.recording;
 
-import io.flotilla.statemachine.StopSignal;
 import io.flotilla.FlotillaException;
 import io.flotilla.shards.partition.CallWatch;
 import io.flotilla.shards.partition.MustWait;
 import io.flotilla.shards.partition.OutsideLimits;
 import io.flotilla.shards.partition.PartitionView;
 import io.flotilla.shards.partition.Queries;
+import io.flotilla.statemachine.StopSignal;
 import org.jspecify.annotations.Nullable;
 
 /**

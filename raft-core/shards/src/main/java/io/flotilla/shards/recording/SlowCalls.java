@@ -134,8 +134,8 @@ public final class SlowCalls {
     void remove(RunningCall call) {
         running.remove(call);
         if (call.isDetached() && !call.isQuery() && call.checks <= CHECKS_TO_DETACH) {
- // Without crowding, it would run in place.
- crowding.add(call, call.checks * CHECK_MS, scheduler.nowMs());
+            // Without crowding, it would run in place.
+            crowding.add(call, call.checks * CHECK_MS, scheduler.nowMs());
         }
         if (hasSlowKeys && !isOverLimit(call)) {
             synchronized (slowAtMs) {
@@ -185,11 +185,10 @@ public final class SlowCalls {
         return calls;
     }
 
-    
-
     private boolean isOverLimit(RunningCall call) {
         return call.checks > CHECKS_TO_DETACH
-                || (call.checks >= CHECKS_IN_A_CROWD && (call.isQuery() || crowding.isCrowded(call.group, scheduler.nowMs())));
+                || (call.checks >= CHECKS_IN_A_CROWD
+                        && (call.isQuery() || crowding.isCrowded(call.group, scheduler.nowMs())));
     }
 
     @SuppressWarnings("NonAtomicVolatileUpdate") // only the watchdog writes
@@ -197,7 +196,7 @@ public final class SlowCalls {
         call.checks++;
         HeapGrowth.check(call);
         if (!call.isDetached() && !call.isQuery() && call.checks >= CHECKS_IN_A_CROWD) {
- crowding.add(call, (call.checks == CHECKS_IN_A_CROWD ? call.checks : 1) * CHECK_MS, nowMs);
+            crowding.add(call, (call.checks == CHECKS_IN_A_CROWD ? call.checks : 1) * CHECK_MS, nowMs);
         }
         boolean isSlow = isOverLimit(call) || (call.checks >= CHECKS_TO_DETACH_AGAIN && wasSlow(Slot.of(call)));
         if (!call.isDetached() && isSlow && threads.get() < maxThreads) {

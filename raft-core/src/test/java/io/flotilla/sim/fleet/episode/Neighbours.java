@@ -1,15 +1,14 @@
 package io.flotilla.sim.fleet.episode;
 
-import java.util.stream.LongStream;
 import io.flotilla.NodeHost;
 import io.flotilla.Routing;
-import io.flotilla.config.Limits;
 import io.flotilla.sim.check.Invariant;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.LongStream;
 
 /**
  * Some groups are dead, slow or hung, and under load. A healthy group must keep serving, and every call must end in
@@ -23,7 +22,7 @@ final class Neighbours {
         HUNG_UPDATES,
         HUNG_LOOKUPS,
         MANY_SLOW_GROUPS,
- ALL_THREADS_HUNG,
+        ALL_THREADS_HUNG,
         SLOW_CLEANUP
     }
 
@@ -36,9 +35,9 @@ final class Neighbours {
     private static final long DETECTION_MS = 3000;
 
     /** The limit of the pools for updates and lookups. */
- private static final int REPLACED_THREADS = 256;
+    private static final int REPLACED_THREADS = 256;
 
- private static final byte[] LARGE = new byte[16 << 10];
+    private static final byte[] LARGE = new byte[16 << 10];
     private static final byte[] SMALL = {1};
 
     private final Episode episode;
@@ -66,7 +65,7 @@ final class Neighbours {
                 case HUNG_UPDATES -> neighbours.hangUpdates();
                 case HUNG_LOOKUPS -> neighbours.hangLookups();
                 case MANY_SLOW_GROUPS -> neighbours.slowManyGroups();
- case ALL_THREADS_HUNG -> neighbours.hangAllThreads();
+                case ALL_THREADS_HUNG -> neighbours.hangAllThreads();
                 case SLOW_CLEANUP -> neighbours.slowCleanup();
             }
             neighbours.over = true;
@@ -125,8 +124,11 @@ final class Neighbours {
         int groups = (int) episode.numbers.pick(40, 60);
         boolean reads = episode.numbers.chance(50);
         createWithCost(groups, episode.numbers.pick(5_000, HOUR_MS));
-        repeat(1_000, () -> LongStream.range(0, groups)
-                .forEach(group -> load(timeout -> reads ? member.read(group, SMALL, timeout) : member.propose(group, SMALL, timeout))));
+        repeat(
+                1_000,
+                () -> LongStream.range(0, groups)
+                        .forEach(group -> load(timeout ->
+                                reads ? member.read(group, SMALL, timeout) : member.propose(group, SMALL, timeout))));
         requireHealthyGroupServes();
         episode.until(() -> member.status().contains("slow calls of groups ["), "health names no slow group");
     }

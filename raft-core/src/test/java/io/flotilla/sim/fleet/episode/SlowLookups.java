@@ -91,7 +91,8 @@ final class SlowLookups {
         String what = "under the fault " + fault + ", a query of " + lookupMs + " ms";
         episode.require(read.isDone(), () -> what + " has no answer after " + outageMs + " ms");
         episode.await(read);
-        int allowed = List.of(Fault.NONE, Fault.FOLLOWER_FREEZES, Fault.TRANSFER).contains(fault) ? 1 : 2;
+        int allowed =
+                List.of(Fault.NONE, Fault.FOLLOWER_FREEZES, Fault.TRANSFER).contains(fault) ? 1 : 2;
         episode.require(lookups <= allowed, () -> what + " has run " + lookups + " times");
         lookupMs = 0;
         episode.stage.heal();

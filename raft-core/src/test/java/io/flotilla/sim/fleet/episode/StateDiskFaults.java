@@ -1,7 +1,5 @@
 package io.flotilla.sim.fleet.episode;
 
-import io.flotilla.statemachine.StopSignal;
-import java.nio.file.Files;
 import static io.flotilla.sim.fleet.episode.StateHosts.GROUP;
 import static io.flotilla.sim.fleet.episode.StateHosts.MEMBERS;
 import static io.flotilla.sim.fleet.episode.StateHosts.TABLE_BYTES;
@@ -11,10 +9,12 @@ import io.flotilla.GroupInfo;
 import io.flotilla.NodeHost;
 import io.flotilla.ReplicaRole;
 import io.flotilla.placement.PlacementConfig;
+import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.directory.ReplicaDirectory;
 import io.flotilla.statemachine.testkit.fs.CrashFileSystem;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,9 +30,9 @@ final class StateDiskFaults {
         ALL_STATES_DAMAGED,
         FOREIGN_STATE_DISK,
         STATE_WITHOUT_ITS_LOG,
- NEARLY_FULL_STATE_DISK,
- FULL_DISK_WITHOUT_A_SPARE
- }
+        NEARLY_FULL_STATE_DISK,
+        FULL_DISK_WITHOUT_A_SPARE
+    }
 
     private static final Duration REPLACE_AFTER = Duration.ofSeconds(15);
     private static final String DAMAGED = "has a damaged state";
@@ -55,8 +55,8 @@ final class StateDiskFaults {
                 case FOREIGN_STATE_DISK -> faults.swapDisk();
                 case STATE_WITHOUT_ITS_LOG -> faults.loseLog();
                 case NEARLY_FULL_STATE_DISK -> faults.moveToFullDisk();
- case FULL_DISK_WITHOUT_A_SPARE -> faults.fillDisk();
- }
+                case FULL_DISK_WITHOUT_A_SPARE -> faults.fillDisk();
+            }
             hosts.within(
                     () -> hosts.voters().size() == 3
                             && hosts.damagedDirectories().isEmpty(),

@@ -1,16 +1,16 @@
 package io.flotilla.sim.work;
 
-import org.jspecify.annotations.Nullable;
-import java.nio.file.Path;
-import java.nio.file.Files;
-import java.io.UncheckedIOException;
 import io.flotilla.sim.SeededNumbers;
 import io.flotilla.statemachine.StorageFullException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The disk of one on-disk state machine: an append-only file of records. Writes survive a kill. A power failure keeps
@@ -46,7 +46,7 @@ public final class MachineDisk {
      */
     private boolean failed;
     /** The position of the first record that a power failure damaged; -1 if there is none, or it was cut off. */
-        private int broken = -1;
+    private int broken = -1;
 
     private boolean storesElsewhere;
     private @Nullable Path directory;
@@ -62,7 +62,7 @@ public final class MachineDisk {
         this.fails = fails;
     }
 
-        /**
+    /**
      * Returns a real directory of this disk, for a state machine that stores no records here. The first call creates it
      * in {@code root}, which must exist. A wiped disk has a new one. The directory keeps every write through a power
      * failure.

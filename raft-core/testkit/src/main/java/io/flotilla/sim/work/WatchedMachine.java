@@ -52,7 +52,8 @@ public final class WatchedMachine implements StateMachine, ConcurrentStateMachin
      */
     public static StateMachineFactory watch(
             SimHost host, Facts facts, MachineMaker maker, long group, Consumer<MachineCall> before) {
-        WatchedMachine watched = new WatchedMachine(facts, group, host.machines().disk(group), before);
+        WatchedMachine watched =
+                new WatchedMachine(facts, group, host.machines().disk(group), before);
         StateMachineFactory real =
                 maker.make(group, host.replicaOf(group), watched.disk, hash -> watched.stateHash = hash);
         return watched.around(real, replica -> facts.onStart(host, group, replica));

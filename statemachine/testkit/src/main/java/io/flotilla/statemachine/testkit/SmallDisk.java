@@ -91,7 +91,7 @@ public record SmallDisk(Path path) implements AutoCloseable {
             throw e; // the file could not be created
         } catch (IOException e) {
             // A copy-on-write file system refuses writes while it still reports some free space.
- if (path.toFile().getUsableSpace() > path.toFile().getTotalSpace() / 4) {
+            if (path.toFile().getUsableSpace() > path.toFile().getTotalSpace() / 4) {
                 throw e;
             }
             return filler;
