@@ -269,11 +269,11 @@ public final class TaskPool {
 
     /** Looks for tasks that have made no progress for too long. Called periodically by step workers. */
     public synchronized void checkForStuckTasks(long nowNs) {
-        if (slow.expire(nowNs)) {
-            wakeOne();
-        }
         for (ApplyWorker worker : workers) {
             worker.checkForStuckTasks(nowNs);
+        }
+        if (slow.expire(nowNs)) { // last, because a read that has timed out since the last check was blocked too
+            wakeOne();
         }
     }
 

@@ -243,6 +243,20 @@ class SlowReadsTest {
         assertThat(lookups).hasSize(5).last().isNotEqualTo("h1");
     }
 
+    @Test
+    void readsThatTimeOutBetweenTwoChecksMakeTheirReplicaStuck() {
+        var reader = reader(Caller.NON_MEMBER);
+        leaderLookupMs = HOUR_MS;
+
+        for (int second = 0; second < 20; second++) {
+            var unused = reader.apply(Duration.ofMillis(50));
+            fleet.stage.runFor(1_000);
+        }
+
+        assertThat(fleet.host(1).status()).contains("STUCK");
+        assertAnsweredByAnotherHost(reader.apply(LONG));
+    }
+
     /** They fill the threads of slow groups before each group has its share. */
     @Test
     void groupsLeaveAHostOnWhichAllLookupsHang() {
