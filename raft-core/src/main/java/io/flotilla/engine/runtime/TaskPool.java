@@ -683,8 +683,9 @@ public final class TaskPool {
             if (now == null || stopsItsOwner || nowNs - seenNs < stuckNs) {
                 return;
             }
-            // Other calls can pass a lookup, unless such lookups hold all threads of their replica.
+            // Other calls can pass a lookup, unless such lookups hold all threads of the pool or of their replica.
             stopsItsOwner = !(now instanceof LookupTask lookup)
+                    || (!queue.isEmpty() && Stream.of(workers).allMatch(other -> other.stuck != null))
                     || slow.waitsFor(lookup.handle(), runningReplicas(other -> other.stuck != null));
             if (stuck != null && !stopsItsOwner) {
                 return;

@@ -273,6 +273,21 @@ class SlowReadsTest {
         assertThat(reads).allSatisfy(read -> assertThat(read).isCompleted());
     }
 
+    /** No thread is left that could take a read from the queue and make it wait for its replica. */
+    @Test
+    void groupsLeaveAHostWhoseLookupThreadsAllHang() {
+        slowDownLookups(270, HOUR_MS);
+        for (int round = 0; round < 2; round++) {
+            IntStream.range(2, 272).forEach(group -> {
+                var unused = fleet.host(1).read(group, "count", LONG);
+            });
+            fleet.stage.runFor(8_000);
+        }
+
+        assertThat(IntStream.range(2, 272).filter(group -> fleet.leaderOf(group, 2) != 1))
+                .hasSizeGreaterThanOrEqualTo(256);
+    }
+
     @Test
     void groupWithOneSlowLookupDoesNotWaitForTheSlowGroups() {
         var reader = reader(Caller.NON_MEMBER);
