@@ -30,19 +30,19 @@
   </modules>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <!-- The library runs on both. The starter, the tutorials and their tests choose the first, which needs no JVM flag. -->
     <agrona1.version>1.23.1</agrona1.version>
-    <agrona2.version>2.6.1</agrona2.version>
+    <agrona2.version>2.7.2</agrona2.version>
     <agrona.version>${agrona2.version}</agrona.version>
     <slf4j.version>2.0.20</slf4j.version>
     <netty.version>4.2.22.Final</netty.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <!-- Never below 0.9.2: earlier releases let a buffer be collected while native code reads it. -->
-    <lmdbjava.version>0.9.3</lmdbjava.version>
+    <!-- Its native library must stay on LMDB 0.9, whose files the log and the key-value store use. -->
+    <lmdbjava.version>0.10.0</lmdbjava.version>
     <libthrift.version>0.25.0</libthrift.version>
     <logback.version>1.6.10</logback.version>
     <jspecify.version>1.0.1</jspecify.version>
@@ -54,14 +54,14 @@
     <spring-boot3.version>3.5.16</spring-boot3.version>
     <!-- The Spring Framework of that Spring Boot. -->
     <spring6.version>6.2.19</spring6.version>
-    <spring-boot4.version>4.2.0</spring-boot4.version>
+    <spring-boot4.version>4.2.1</spring-boot4.version>
     <picocli.version>4.7.7</picocli.version>
     <micrometer.version>1.18.1</micrometer.version>
     <prometheus.version>1.10.0</prometheus.version>
     <jmh.version>1.37</jmh.version>
     <rocksdb.version>11.14.0</rocksdb.version>
 
-    <junit.version>5.14.4</junit.version>
+    <junit.version>5.14.5</junit.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.4.1</awaitility.version>
     <!-- Pinned: later releases of jqwik print text into test output that is not meant for people. Do not update. -->
@@ -69,15 +69,14 @@
     <archunit.version>1.5.1</archunit.version>
     <jazzer.version>0.30.0</jazzer.version>
     <!-- Compares what threads did at once with every order of it: the only proof of our own racy structures that does not hang on luck alone. -->
-    <lincheck.version>2.39</lincheck.version>
+    <lincheck.version>3.7</lincheck.version>
 
-    <errorprone.version>2.42.0</errorprone.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
 
-    <!-- The flags of a JVM that runs Flotilla on Agrona 2: kept here once, for Surefire, forks and scripts. The first property is what the option
-         sun-misc-unsafe-memory-access sets, which JDK 17 refuses: without it, later ones print warnings about Netty and the binding of LMDB.
-         The second lets the tests and the demos open a log store on macOS. -->
-    <flotilla.jvm.flags>--add-opens java.base/jdk.internal.misc=ALL-UNNAMED --add-opens java.base/java.nio=ALL-UNNAMED --add-opens java.base/sun.nio.ch=ALL-UNNAMED --enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow -Dflotilla.development=true</flotilla.jvm.flags>
+    <!-- The flags of a JVM that runs Flotilla on Agrona 2: kept here once, for Surefire, forks and scripts. Without the last option, the JVM prints
+         warnings about Netty and the binding of LMDB. The property lets the tests and the demos open a log store on macOS. -->
+    <flotilla.jvm.flags>--add-opens java.base/jdk.internal.misc=ALL-UNNAMED --add-opens java.base/java.nio=ALL-UNNAMED --add-opens java.base/sun.nio.ch=ALL-UNNAMED --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dflotilla.development=true</flotilla.jvm.flags>
     <!-- True where the command line names the tests: then the other executions of Surefire, which would run the same ones, do not. -->
     <flotilla.named.tests>false</flotilla.named.tests>
     <!-- Skips the second run of the TLS tests, on the JDK's provider. -->
@@ -97,8 +96,6 @@
     <flotilla.errorprone/>
     <!-- A regular expression for the paths that Error Prone skips. .ci/run names the files that a release has checked. -->
     <flotilla.unlinted>none</flotilla.unlinted>
-    <!-- Set by the profiles of later JDKs. -->
-    <flotilla.lint.later/>
     <!-- Test runs are too short to repay the optimizing compiler. A fixed heap on huge pages (Linux only) saves GC time.
          NeverActAsServerClassMachine makes the serial collector the default, here and in .mvn/jvm.config. Unlike UseSerialGC,
          it does not conflict with a collector in the user's MAVEN_OPTS, JAVA_TOOL_OPTIONS or JDK_JAVA_OPTIONS. -->
@@ -151,7 +148,7 @@
       <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><version>${archunit.version}</version></dependency>
       <!-- Jazzer: fuzz tests; the build tries the stored inputs, JAZZER_FUZZ=1 searches for new ones. -->
       <dependency><groupId>com.code-intelligence</groupId><artifactId>jazzer-junit</artifactId><version>${jazzer.version}</version></dependency>
-      <dependency><groupId>org.jetbrains.kotlinx</groupId><artifactId>lincheck-jvm</artifactId><version>${lincheck.version}</version></dependency>
+      <dependency><groupId>org.jetbrains.lincheck</groupId><artifactId>lincheck</artifactId><version>${lincheck.version}</version></dependency>
     </dependencies>
   </dependencyManagement>
 
@@ -165,17 +162,17 @@
   <build>
     <pluginManagement>
       <plugins>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-clean-plugin</artifactId><version>3.4.1</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-resources-plugin</artifactId><version>3.3.1</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-install-plugin</artifactId><version>3.1.4</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-deploy-plugin</artifactId><version>3.1.4</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-site-plugin</artifactId><version>3.21.0</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.8.1</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-clean-plugin</artifactId><version>3.5.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-resources-plugin</artifactId><version>3.5.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-install-plugin</artifactId><version>3.2.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-deploy-plugin</artifactId><version>3.2.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-site-plugin</artifactId><version>3.22.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-shade-plugin</artifactId><version>3.6.2</version></plugin>
-        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>build-helper-maven-plugin</artifactId><version>3.6.1</version></plugin>
-        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.6.4</version></plugin>
+        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>build-helper-maven-plugin</artifactId><version>3.9.1</version></plugin>
+        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.8.1</version></plugin>
         <plugin>
-          <groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId><version>3.4.2</version>
+          <groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId><version>3.5.1</version>
           <configuration>
             <archive>
               <manifestEntries>
@@ -188,7 +185,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <argLine>${flotilla.jvm.flags} ${flotilla.test.flags}</argLine>
             <trimStackTrace>false</trimStackTrace>
@@ -219,15 +216,15 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.7.0</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>environment</id>
             <goals><goal>enforce</goal></goals>
             <configuration>
               <rules>
-                <requireMavenVersion><version>[3.8.7,)</version></requireMavenVersion>
-                <requireJavaVersion><version>[17,)</version></requireJavaVersion>
+                <requireMavenVersion><version>[3.10,)</version></requireMavenVersion>
+                <requireJavaVersion><version>[25,)</version></requireJavaVersion>
                 <banDuplicatePomDependencyVersions/>
               </rules>
             </configuration>
@@ -242,7 +239,8 @@
         <configuration>
           <showWarnings>true</showWarnings>
           <compilerArgs>
-            <arg>-Xlint:all,-processing,-serial,-try,-requires-automatic,-requires-transitive-automatic${flotilla.lint.later}</arg>
+            <!-- The last two exceptions are for the code that Thrift generates. -->
+            <arg>-Xlint:all,-processing,-serial,-try,-requires-automatic,-requires-transitive-automatic,-this-escape,-dangling-doc-comments</arg>
             <arg>-Werror</arg>
             <arg>-parameters</arg>
             <arg>-XDcompilePolicy=simple</arg>
@@ -254,7 +252,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-source-plugin</artifactId>
-        <version>3.4.0</version>
+        <version>3.5.0</version>
         <executions><execution><id>sources</id><goals><goal>jar-no-fork</goal></goals></execution></executions>
       </plugin>
       <plugin>
@@ -302,7 +300,7 @@
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.11.0</version>
+        <version>3.12.0</version>
         <configuration>
           <java>
             <includes><include>src/main/java/**/*.java</include><include>src/test/java/**/*.java</include><include>testkit/src/main/java/**/*.java</include></includes>
@@ -399,17 +397,6 @@
         <maven.source.skip>true</maven.source.skip>
         <maven.javadoc.skip>true</maven.javadoc.skip>
       </properties>
-    </profile>
-    <!-- Warnings of later compilers about what Thrift generates; JDK 17 refuses their names. -->
-    <profile>
-      <id>jdk-21</id>
-      <activation><jdk>[21,23)</jdk></activation>
-      <properties><flotilla.lint.later>,-this-escape</flotilla.lint.later></properties>
-    </profile>
-    <profile>
-      <id>jdk-23</id>
-      <activation><jdk>[23,)</jdk></activation>
-      <properties><flotilla.lint.later>,-this-escape,-dangling-doc-comments</flotilla.lint.later></properties>
     </profile>
     <profile>
       <!-- Tests that the command line names run once, whatever they are. -->

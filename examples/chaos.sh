@@ -21,7 +21,7 @@
 # The last line is JSON: "good" is the verdict. On failure, "wrong" gives the reason and "kept" the directory with the
 # nodes' data, their logs and the history.
 # chaos.sh build: builds without running. chaos.sh check-history FILE: same as examples/check-history.
-# Builds on first use; needs JDK 17 and Maven.
+# Builds on first use; needs JDK 25 and Maven.
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 

@@ -1,4 +1,4 @@
-# Sourced by the launch scripts. Needs JDK 17 and Maven; JAVA_HOME selects the JDK.
+# Sourced by the launch scripts. Needs JDK 25 and Maven; JAVA_HOME selects the JDK.
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 java=${JAVA_HOME:+$JAVA_HOME/bin/}java
 # The JVM flags that Flotilla needs are defined once, in the root pom.
@@ -63,7 +63,7 @@ use_module() {
   local log=$module/target/build.log started=$SECONDS
   rm -f "$stamp"
   if ! (cd "$root" && mvn -B package "-Dflotilla.launch=${path#examples/}" -pl "$path" -am) | tee "$log" | show_progress >&2; then
-    echo "the build failed; it needs JDK 17 or later and Maven 3.8.7 or later. Full output: $log" >&2
+    echo "the build failed; it needs JDK 25 or later and Maven 3.10 or later. Full output: $log" >&2
     exit 1
   fi
   echo "built in $((SECONDS - started)) s" >&2

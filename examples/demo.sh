@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # demo.sh [--records N] [--groups N] [--input FILE] [--clients N] [--keep] [--help]: writes to three node processes over
 # HTTP, kills one with SIGKILL, restarts it, and reads every acknowledged key from every node.
-# Builds on first use; needs JDK 17 and Maven.
+# Builds on first use; needs JDK 25 and Maven.
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # grow.sh [--help]: changes the membership of a three-node cluster under load. A fourth node joins, a leader is removed
 # and stopped, and another node loses its disk and rejoins. Then every acknowledged key is read from every member.
-# The last line is JSON. Builds on first use; needs JDK 17 and Maven.
+# The last line is JSON. Builds on first use; needs JDK 25 and Maven.
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 if [ $# -gt 0 ]; then

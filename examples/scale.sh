@@ -2,7 +2,7 @@
 # scale.sh: three key-value nodes under load grow to six; one is killed and its replicas are rebuilt; the cluster
 # shrinks to three. Then every acknowledged key is read. The last line is JSON, with "lost" and "errors".
 # scale.sh writes: measures batches and the Java client. scale.sh scans: measures scans and heap with ten times the keys.
-# Builds on first use; needs JDK 17 and Maven.
+# Builds on first use; needs JDK 25 and Maven.
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 case "$*" in

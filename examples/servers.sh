@@ -1,4 +1,4 @@
-# Sourced by ondisk.sh, simpleondisk.sh and tcp.sh. Needs JDK 17 and Maven; JAVA_HOME selects the JDK.
+# Sourced by ondisk.sh, simpleondisk.sh and tcp.sh. Needs JDK 25 and Maven; JAVA_HOME selects the JDK.
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 export LC_ALL=C.UTF-8
 use_example ondisk "the on-disk examples"

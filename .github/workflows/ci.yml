@@ -25,9 +25,7 @@ jobs:
       - uses: actions/setup-java@v6
         with:
           distribution: temurin
-          java-version: | # the last one builds, and DeterminismTest repeats a run on the first
-            25
-            17
+          java-version: 25
       # The phases need different plugins, so each has its own cache.
       - uses: actions/cache@v6
         with:
@@ -41,7 +39,7 @@ jobs:
           BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
         run: |
           mkdir -p "$HOME/.m2/repository"
-          sudo --preserve-env env "PATH=$PATH" "JAVA25_HOME=$JAVA_HOME_25_X64" \
+          sudo --preserve-env env "PATH=$PATH" \
             "MAVEN_OPTS=-Dmaven.repo.local=$HOME/.m2/repository" .ci/run --no-skips "--base=$BASE" "$PHASE"
       - name: Print the output of the failed test classes
         if: failure()

@@ -20,8 +20,6 @@ jobs:
       - uses: actions/setup-java@v6
         with:
           distribution: temurin
-          java-version: | # the last one builds
-            25
-            17
+          java-version: 25
       # Each run has fresh seeds, and prints the command that repeats them.
-      - run: sudo --preserve-env env "PATH=$PATH" "JAVA25_HOME=$JAVA_HOME_25_X64" .ci/run --release "--seed=$(date +%s)"
+      - run: sudo --preserve-env env "PATH=$PATH" .ci/run --release "--seed=$(date +%s)"

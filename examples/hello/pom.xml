@@ -8,9 +8,9 @@
   <name>Flotilla example: hello</name>
 
   <properties>
-    <!-- As in the tutorial's POM: Agrona 1.23. These flags only silence the warnings of JDK 24 and later. -->
+    <!-- As in the tutorial's POM: Agrona 1.23. These flags only silence the JVM's warnings. -->
     <agrona.version>${agrona1.version}</agrona.version>
-    <flotilla.jvm.flags>--enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow</flotilla.jvm.flags>
+    <flotilla.jvm.flags>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</flotilla.jvm.flags>
   </properties>
 
   <dependencies>

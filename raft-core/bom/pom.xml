@@ -31,5 +31,5 @@
   </dependencyManagement>
 
   <!-- There is nothing to format here; mvn spotless:apply at the root asks every module. -->
-  <build><plugins><plugin><groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId><version>3.11.0</version></plugin></plugins></build>
+  <build><plugins><plugin><groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId><version>3.12.0</version></plugin></plugins></build>
 </project>

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds and runs one of the other systems of examples/compare.sh. Each run prints one JSON line.
-#   run.sh jraft|ratis|aeron write|read [--groups= --payload= --window= --warmup= --seconds=]   needs JDK 17 and Maven
+#   run.sh jraft|ratis|aeron write|read [--groups= --payload= --window= --warmup= --seconds=]   needs JDK 25 and Maven
 #   run.sh rheakv build|server|client ...                    one process of the store- rows; needs the same
 #   run.sh dragonboat [--workload= --store= --groups= ...]   needs Go, like the next three
 #   run.sh jraft-host|dragonboat-host build|ARGUMENTS        one process of the failover- rows; see FailoverBench

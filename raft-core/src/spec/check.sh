@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Model-checks Flotilla.tla with TLC. Needs JDK 17 and Maven.
+# Model-checks Flotilla.tla with TLC. Needs JDK 25 and Maven.
 #   check.sh           the configurations in quick/, and those in faults/, which must violate a property
 #   check.sh FILE...   these configurations, such as large/*.cfg
 #   check.sh --checksum   prints the checksum that a passing run without arguments writes to checked.txt

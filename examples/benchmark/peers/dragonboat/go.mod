@@ -1,6 +1,6 @@
 module dragonboat
 
-go 1.23.0
+go 1.27
 
 require (
 	github.com/HdrHistogram/hdrhistogram-go v1.1.2

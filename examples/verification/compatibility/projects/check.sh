@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds and runs three Maven projects against the installed artifacts, so run "mvn install" first.
 # Each must work, or fail at the start with the lines that its POM needs. It must then work with those lines.
-# It also builds the tutorial's project, and runs spring.sh for each version of Spring Boot, also on the JDK in JAVA25_HOME.
+# It also builds the tutorial's project, and runs spring.sh for each version of Spring Boot, also on the JDK in NEWER_JAVA_HOME.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 version=$(sed -n 's|^  <version>\(.*\)</version>|\1|p' "$here/../../../../pom.xml")
@@ -27,12 +27,12 @@ run() {
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>com.example</groupId><artifactId>project</artifactId><version>1.0</version>
-  <properties><maven.compiler.release>17</maven.compiler.release></properties>
+  <properties><maven.compiler.release>25</maven.compiler.release></properties>
   <dependencyManagement><dependencies>${3:-}</dependencies></dependencyManagement>
   <dependencies>$2</dependencies>
   <build><plugins>
     <plugin><artifactId>maven-compiler-plugin</artifactId><version>3.16.0</version></plugin>
-    <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.8.1</version></plugin>
+    <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version></plugin>
   </plugins></build>
 </project>
 END
@@ -72,7 +72,7 @@ passed=4
 tools=(maven)
 if command -v gradle >/dev/null; then tools+=(gradle); else echo "== skipped: the Gradle projects, because Gradle is not installed"; fi
 jdks=("${JAVA_HOME:-}")
-if [ -n "${JAVA25_HOME:-}" ]; then jdks+=("$JAVA25_HOME"); else echo "== skipped: JDK 25, because JAVA25_HOME is not set"; fi
+if [ -n "${NEWER_JAVA_HOME:-}" ]; then jdks+=("$NEWER_JAVA_HOME"); else echo "== skipped: a newer JDK, because NEWER_JAVA_HOME is not set"; fi
 for tool in "${tools[@]}"; do
   for boot in $(sed -n 's|.*<spring-boot[0-9]*\.version>\(.*\)<.*|\1|p' "$here/../../../../pom.xml"); do
     for jdk in "${jdks[@]}"; do

@@ -117,7 +117,7 @@ grep -qF "(v$boot)" server.log || fail "another version of Spring Boot runs"
 has '"outcome":"NOT_APPLIED"' $SERVER /invalid -X POST || fail "an error is not a problem detail"
 has 'status 400' $CLIENT /invalid -X POST -w 'status %{http_code}' || fail "an invalid request has another status"
 
-# JDK 17 would print this number otherwise, and some versions of Jackson this text.
+# Some versions of Jackson would print this text otherwise.
 has '{"note":"\uD83D\uDE00/","total":2.0E23}' $CLIENT /add -d 'amount=2e23&pauseMs=0' || fail "the JSON is not the recorded one"
 for meter in flotilla_requests_total flotilla_server_ready flotilla_shards_groups flotilla_rocksdb_; do
   has $meter $SERVER /actuator/prometheus || fail "Actuator lacks $meter"

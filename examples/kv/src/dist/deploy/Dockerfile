@@ -1,6 +1,6 @@
 # In the unpacked archive: docker build -f deploy/Dockerfile -t flotilla-kv .
 # After the first start of all nodes, run "flotilla-kv init" once, by hand; see conf/flotilla-kv.properties.
-FROM eclipse-temurin:17-jre
+FROM eclipse-temurin:25-jre
 COPY bin /opt/flotilla-kv/bin
 COPY lib /opt/flotilla-kv/lib
 RUN mkdir /data && chown 10001:10001 /data

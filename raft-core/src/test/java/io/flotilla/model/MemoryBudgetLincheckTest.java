@@ -1,10 +1,9 @@
 package io.flotilla.model;
 
-import org.jetbrains.kotlinx.lincheck.LinChecker;
-import org.jetbrains.kotlinx.lincheck.annotations.Operation;
-import org.jetbrains.kotlinx.lincheck.annotations.Param;
-import org.jetbrains.kotlinx.lincheck.paramgen.IntGen;
-import org.jetbrains.kotlinx.lincheck.strategy.managed.modelchecking.ModelCheckingOptions;
+import org.jetbrains.lincheck.datastructures.Operation;
+import org.jetbrains.lincheck.datastructures.Param;
+import org.jetbrains.lincheck.datastructures.IntGen;
+import org.jetbrains.lincheck.datastructures.ModelCheckingOptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -50,12 +49,10 @@ public class MemoryBudgetLincheckTest {
     }
 
     private static void check(int threads, int iterations, int invocations) {
-        LinChecker.check(
-                MemoryBudgetLincheckTest.class,
-                new ModelCheckingOptions()
+        new ModelCheckingOptions()
                         .iterations(iterations)
                         .invocationsPerIteration(invocations)
                         .threads(threads)
-                        .actorsPerThread(3));
+                        .actorsPerThread(3).check(MemoryBudgetLincheckTest.class);
     }
 }

@@ -1,12 +1,11 @@
 package io.flotilla.request;
 
 import io.flotilla.model.MemoryBudget;
-import org.jetbrains.kotlinx.lincheck.LinChecker;
-import org.jetbrains.kotlinx.lincheck.annotations.Operation;
-import org.jetbrains.kotlinx.lincheck.annotations.Param;
-import org.jetbrains.kotlinx.lincheck.paramgen.IntGen;
-import org.jetbrains.kotlinx.lincheck.paramgen.ThreadIdGen;
-import org.jetbrains.kotlinx.lincheck.strategy.stress.StressOptions;
+import org.jetbrains.lincheck.datastructures.Operation;
+import org.jetbrains.lincheck.datastructures.Param;
+import org.jetbrains.lincheck.datastructures.IntGen;
+import org.jetbrains.lincheck.datastructures.ThreadIdGen;
+import org.jetbrains.lincheck.datastructures.StressOptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -46,12 +45,10 @@ public class ProposalLimitLincheckTest {
 
     @Test
     void everyScheduleIsLinearizable() {
-        LinChecker.check(
-                ProposalLimitLincheckTest.class,
-                new StressOptions()
+        new StressOptions()
                         .iterations(30)
                         .invocationsPerIteration(2_000)
                         .threads(3)
-                        .actorsPerThread(3));
+                        .actorsPerThread(3).check(ProposalLimitLincheckTest.class);
     }
 }

@@ -61,15 +61,15 @@ public final class LmdbCompaction {
     }
 
     private static Env<DirectBuffer> open(Path file, long mapBytes, int databases, EnvFlags mode) {
-        return Env.create(DirectBufferProxy.PROXY_DB)
-                .setMapSize(mapBytes)
-                .setMaxDbs(databases)
-                .open(file.toFile(), FILE_MODE, EnvFlags.MDB_NOSUBDIR, EnvFlags.MDB_NOLOCK, mode);
+        return Env.builder(DirectBufferProxy.PROXY_DB)
+                .mapSize(mapBytes)
+                .maxDbs(databases)
+                .filePermissions(FILE_MODE).flags(EnvFlags.MDB_NOSUBDIR, EnvFlags.MDB_NOLOCK, mode).open(file);
     }
 
     private static void copy(Env<DirectBuffer> source, Env<DirectBuffer> target, @Nullable String name) {
-        Dbi<DirectBuffer> from = source.openDbi(name);
-        Dbi<DirectBuffer> to = target.openDbi(name, DbiFlags.MDB_CREATE);
+        Dbi<DirectBuffer> from = source.dbiBuilder().name(name).defaultComparator().open();
+        Dbi<DirectBuffer> to = target.dbiBuilder().name(name).defaultComparator().flags(DbiFlags.MDB_CREATE).open();
         try (Txn<DirectBuffer> read = source.txnRead();
                 Cursor<DirectBuffer> cursor = from.openCursor(read)) {
             for (boolean more = cursor.first(); more; ) {

@@ -48,9 +48,9 @@ public final class NewEnvironment {
         InPlaceWrites.enable(directory);
         Path unfinished = directory.resolve(UNFINISHED);
         Files.deleteIfExists(unfinished);
-        try (Env<DirectBuffer> env = Env.create(DirectBufferProxy.PROXY_DB)
-                .setMapSize(MAP_BYTES)
-                .open(unfinished.toFile(), mode, EnvFlags.MDB_NOSUBDIR, EnvFlags.MDB_NOLOCK)) {
+        try (Env<DirectBuffer> env = Env.builder(DirectBufferProxy.PROXY_DB)
+                .mapSize(MAP_BYTES)
+                .filePermissions(mode).flags(EnvFlags.MDB_NOSUBDIR, EnvFlags.MDB_NOLOCK).open(unfinished)) {
             env.sync(true);
         }
         Files.move(unfinished, directory.resolve(name), StandardCopyOption.ATOMIC_MOVE);

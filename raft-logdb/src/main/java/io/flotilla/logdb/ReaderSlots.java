@@ -111,14 +111,14 @@ public final class ReaderSlots {
      * environment.
      */
     private static void clearDeadReaders(Path directory) throws IOException {
-        try (Env<DirectBuffer> env = Env.create(DirectBufferProxy.PROXY_DB)
-                .open(directory.toFile(), EnvFlags.MDB_RDONLY_ENV, EnvFlags.MDB_NOTLS)) {
+        try (Env<DirectBuffer> env = Env.builder(DirectBufferProxy.PROXY_DB)
+                .flags(EnvFlags.MDB_RDONLY_ENV, EnvFlags.MDB_NOTLS).open(directory)) {
             env.readerCheck();
             env.txnRead().close();
         } catch (Env.ReadersFullException e) {
             // all slots are in use, so the caller's open fails in the same way
         } catch (LmdbNativeException e) {
-            if (ID_TAKEN.contains(e.getResultCode())) {
+            if (ID_TAKEN.contains(e.resultCode())) {
                 throw new IOException(
                         directory + " is being read by a process in another container with the same PID as this one, "
                                 + ProcessHandle.current().pid()

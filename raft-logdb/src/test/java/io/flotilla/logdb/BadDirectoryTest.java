@@ -199,7 +199,7 @@ class BadDirectoryTest {
         refused(Reason.FOREIGN, "another application's LMDB database");
         try (Env<DirectBuffer> env = environment();
                 Txn<DirectBuffer> txn = env.txnRead()) {
-            assertThat(env.openDbi((byte[]) null).get(txn, utf8("theirs"))).isNotNull();
+            assertThat(env.dbiBuilder().unnamed().defaultComparator().open().get(txn, utf8("theirs"))).isNotNull();
         }
     }
 
@@ -218,7 +218,7 @@ class BadDirectoryTest {
         UnsafeBuffer key = direct(1);
         key.putByte(0, JournalLayout.HEADER_KEY);
         try (Env<DirectBuffer> env = environment()) {
-            env.openDbi((byte[]) null).put(key, header);
+            env.dbiBuilder().unnamed().defaultComparator().open().put(key, header);
         }
 
         refused(Reason.FOREIGN, "version 9", "version 3", "version " + JournalLayout.VERSION);
@@ -277,11 +277,11 @@ class BadDirectoryTest {
     }
 
     private Env<DirectBuffer> environment() {
-        return Env.create(DirectBufferProxy.PROXY_DB).setMapSize(1 << 30).open(directory.toFile(), EnvFlags.MDB_NOTLS);
+        return Env.builder(DirectBufferProxy.PROXY_DB).mapSize(1 << 30).flags(EnvFlags.MDB_NOTLS).open(directory);
     }
 
     private static void put(Env<DirectBuffer> env, String key, String value) {
-        Dbi<DirectBuffer> dbi = env.openDbi((byte[]) null);
+        Dbi<DirectBuffer> dbi = env.dbiBuilder().unnamed().defaultComparator().open();
         dbi.put(utf8(key), utf8(value));
     }
 

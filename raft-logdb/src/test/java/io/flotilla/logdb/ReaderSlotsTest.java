@@ -144,7 +144,7 @@ class ReaderSlotsTest {
         open().close();
         try (Tool tool = Tool.start(directory, 1)) {
             Env<DirectBuffer> earlier =
-                    Env.create(DirectBufferProxy.PROXY_DB).open(directory.toFile(), EnvFlags.MDB_NOTLS);
+                    Env.builder(DirectBufferProxy.PROXY_DB).flags(EnvFlags.MDB_NOTLS).open(directory);
             for (int slot = tool.slots; slot < ALL - 1; slot++) {
                 var unused = earlier.txnRead();
             }

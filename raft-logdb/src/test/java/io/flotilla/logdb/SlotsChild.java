@@ -18,9 +18,9 @@ final class SlotsChild {
     private SlotsChild() {}
 
     public static void main(String[] arguments) throws IOException {
-        Env<DirectBuffer> env = Env.create(DirectBufferProxy.PROXY_DB)
-                .setMapSize(1 << 30)
-                .open(Path.of(arguments[0]).toFile(), EnvFlags.MDB_NOTLS);
+        Env<DirectBuffer> env = Env.builder(DirectBufferProxy.PROXY_DB)
+                .mapSize(1 << 30)
+                .flags(EnvFlags.MDB_NOTLS).open(Path.of(arguments[0]));
         List<Txn<DirectBuffer>> taken = new ArrayList<>();
         int wanted = arguments.length > 1 ? Integer.parseInt(arguments[1]) : Integer.MAX_VALUE;
         try {

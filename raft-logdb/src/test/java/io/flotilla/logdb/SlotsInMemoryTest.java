@@ -109,7 +109,7 @@ class SlotsInMemoryTest {
     }
 
     private static Env<DirectBuffer> environment(Path store) {
-        return Env.create(DirectBufferProxy.PROXY_DB).setMapSize(1 << 20).open(store.toFile(), EnvFlags.MDB_NOTLS);
+        return Env.builder(DirectBufferProxy.PROXY_DB).mapSize(1 << 20).flags(EnvFlags.MDB_NOTLS).open(store);
     }
 
     @Test

@@ -6,12 +6,11 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledHeapByteBuf;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import org.jetbrains.kotlinx.lincheck.LinChecker;
-import org.jetbrains.kotlinx.lincheck.annotations.Operation;
-import org.jetbrains.kotlinx.lincheck.annotations.Param;
-import org.jetbrains.kotlinx.lincheck.paramgen.BooleanGen;
-import org.jetbrains.kotlinx.lincheck.paramgen.IntGen;
-import org.jetbrains.kotlinx.lincheck.strategy.stress.StressOptions;
+import org.jetbrains.lincheck.datastructures.Operation;
+import org.jetbrains.lincheck.datastructures.Param;
+import org.jetbrains.lincheck.datastructures.BooleanGen;
+import org.jetbrains.lincheck.datastructures.IntGen;
+import org.jetbrains.lincheck.datastructures.StressOptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -103,12 +102,10 @@ public class OutboxLincheckTest {
 
     @Test
     void everyScheduleIsLinearizable() {
-        LinChecker.check(
-                OutboxLincheckTest.class,
-                new StressOptions()
+        new StressOptions()
                         .iterations(30)
                         .invocationsPerIteration(2_000)
                         .threads(3)
-                        .actorsPerThread(3));
+                        .actorsPerThread(3).check(OutboxLincheckTest.class);
     }
 }

@@ -15,9 +15,7 @@ public final class PrivateFiles {
 
     /** Creates a directory and its parents, for their owner only. Those that exist keep their permissions. */
     public static void createDirectories(Path directory) throws IOException {
-        if (!Files.isDirectory(directory)) { // JDK 17 would refuse a symbolic link to a directory
-            Files.createDirectories(directory, permissions(directory, "rwx------"));
-        }
+        Files.createDirectories(directory, permissions(directory, "rwx------"));
     }
 
     /** Opens an empty file for writing. If it is new, only its owner can read it. */

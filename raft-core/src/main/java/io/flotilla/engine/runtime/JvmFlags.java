@@ -10,7 +10,7 @@ import org.agrona.DirectBuffer;
  */
 public final class JvmFlags {
     private static final String NEEDED = "jdk.internal.misc";
-    private static final int FIRST_DENYING_JDK = 23;
+    
 
     private JvmFlags() {}
 
@@ -34,9 +34,7 @@ public final class JvmFlags {
 
     /** It tries a call, because a later JDK denies the access without any flag. */
     private static boolean deniesUnsafe() {
-        if (Runtime.version().feature() < FIRST_DENYING_JDK) {
-            return false;
-        }
+        
         try {
             Class<?> type = Class.forName("sun.misc.Unsafe");
             Field instance = type.getDeclaredField("theUnsafe");

@@ -54,11 +54,11 @@ class DeterminismTest {
 
     @Test
     void seedRepeatsItsRunOnAnotherJdk() throws Exception {
-        String other = System.getenv("JAVA25_HOME");
+        String other = System.getenv("NEWER_JAVA_HOME");
         if (other == null || other.isEmpty()) {
-            System.out.println("SKIPPED: JAVA25_HOME names no JDK, so runs on another JDK were not compared");
+            System.out.println("SKIPPED: NEWER_JAVA_HOME names no JDK, so runs on another JDK were not compared");
         }
-        Assumptions.assumeTrue(other != null && !other.isEmpty(), "JAVA25_HOME names no JDK");
+        Assumptions.assumeTrue(other != null && !other.isEmpty(), "NEWER_JAVA_HOME names no JDK");
         try (Quiet quiet = new Quiet()) {
             assertThat(inProcess(Objects.requireNonNull(other))).contains(hashes());
         }

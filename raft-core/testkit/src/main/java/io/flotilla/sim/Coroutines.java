@@ -8,8 +8,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets calls block in virtual time, several at once. Java 17 has no continuations, so each coroutine borrows a thread
- * for its stack. Only one of a world's threads runs at any moment, and events decide which, so runs stay deterministic.
+ * Lets calls block in virtual time, several at once. Java has no API for continuations, so each coroutine borrows a
+ * thread for its stack. Only one of a world's threads runs at any moment, and events decide which, so runs stay
+ * deterministic.
  */
 final class Coroutines {
     /** Unwinds the stack of a coroutine that is still suspended when its world ends. */

@@ -33,10 +33,10 @@ final class BatchLog implements SaveTarget {
 
     BatchLog(Path directory, int kept) {
         this.kept = kept;
-        env = Env.create(DirectBufferProxy.PROXY_DB)
-                .setMapSize(KeyedLog.MAP_BYTES)
-                .open(directory.toFile(), KeyedLog.FLAGS);
-        dbi = env.openDbi((byte[]) null);
+        env = Env.builder(DirectBufferProxy.PROXY_DB)
+                .mapSize(KeyedLog.MAP_BYTES)
+                .flags(KeyedLog.FLAGS).open(directory);
+        dbi = env.dbiBuilder().unnamed().defaultComparator().open();
     }
 
     @Override

@@ -38,8 +38,8 @@ final class KeyedLog implements SaveTarget {
     private final Long2LongHashMap deleted = new Long2LongHashMap(0);
 
     KeyedLog(Path directory) {
-        env = Env.create(DirectBufferProxy.PROXY_DB).setMapSize(MAP_BYTES).open(directory.toFile(), FLAGS);
-        dbi = env.openDbi((byte[]) null);
+        env = Env.builder(DirectBufferProxy.PROXY_DB).mapSize(MAP_BYTES).flags(FLAGS).open(directory);
+        dbi = env.dbiBuilder().unnamed().defaultComparator().open();
     }
 
     @Override

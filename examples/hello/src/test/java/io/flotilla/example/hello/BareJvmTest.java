@@ -40,7 +40,6 @@ class BareJvmTest {
     void withTheFlagsOfTheBuildNoJvmWarnsOfAnything() throws IOException {
         String[] flags = ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
                 .filter(flag -> flag.startsWith("--")
-                        || flag.startsWith("-Dsun.misc.unsafe.")
                         || flag.startsWith("-Dflotilla.development"))
                 .toArray(String[]::new);
         assertThat(run(Redirect.to(directory.resolve("errors").toFile()), flags))

@@ -144,11 +144,11 @@ class CommandLineTest extends NodesTestBase {
         });
         Files.writeString(state, original, ISO_8859_1);
         long group = KeyGroups.groupOf("key".getBytes(UTF_8), 3);
-        try (Env<DirectBuffer> env = Env.create(DirectBufferProxy.PROXY_DB)
-                .setMapSize(1 << 30)
-                .setMaxDbs(3)
-                .open(nodes.dataDir(2).resolve("kv").toFile())) {
-            Dbi<DirectBuffer> data = env.openDbi("data");
+        try (Env<DirectBuffer> env = Env.builder(DirectBufferProxy.PROXY_DB)
+                .mapSize(1 << 30)
+                .maxDbs(3)
+                .open(nodes.dataDir(2).resolve("kv"))) {
+            Dbi<DirectBuffer> data = env.dbiBuilder().name("data").defaultComparator().open();
             try (Txn<DirectBuffer> txn = env.txnWrite()) {
                 data.drop(txn);
                 txn.commit();

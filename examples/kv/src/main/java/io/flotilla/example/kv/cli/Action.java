@@ -2,6 +2,7 @@ package io.flotilla.example.kv.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.Console;
 import io.flotilla.FlotillaException;
 import io.flotilla.cli.Table;
 import io.flotilla.example.kv.api.Durations;
@@ -60,14 +61,14 @@ abstract class Action implements Callable<Integer> {
     }
 
     /** A bar on standard error, drawn only on a terminal. */
-    @SuppressWarnings("SystemConsoleNull") // JDK 17 has no Console.isTerminal
     final ProgressBar progressBar(String task, long total) {
         ProgressBarBuilder bar = new ProgressBarBuilder()
                 .setTaskName(task)
                 .setInitialMax(total)
                 .setStyle(ProgressBarStyle.ASCII)
                 .setUpdateIntervalMillis(200);
-        return (System.console() != null ? bar : bar.setConsumer(new DelegatingProgressBarConsumer(line -> {}, 80)))
+        Console console = System.console();
+        return (console != null && console.isTerminal() ? bar : bar.setConsumer(new DelegatingProgressBarConsumer(line -> {}, 80)))
                 .build();
     }
 

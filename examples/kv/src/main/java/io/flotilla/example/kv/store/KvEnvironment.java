@@ -61,9 +61,9 @@ final class KvEnvironment implements AutoCloseable {
         this.directory = directory;
         this.room = new DiskRoom(directory);
         this.env = env;
-        data = env.openDbi("data", DbiFlags.MDB_CREATE);
-        groups = env.openDbi("groups", DbiFlags.MDB_CREATE);
-        meta = env.openDbi("meta", DbiFlags.MDB_CREATE);
+        data = env.dbiBuilder().name("data").defaultComparator().flags(DbiFlags.MDB_CREATE).open();
+        groups = env.dbiBuilder().name("groups").defaultComparator().flags(DbiFlags.MDB_CREATE).open();
+        meta = env.dbiBuilder().name("meta").defaultComparator().flags(DbiFlags.MDB_CREATE).open();
     }
 
     /**
@@ -117,7 +117,7 @@ final class KvEnvironment implements AutoCloseable {
         if (failure instanceof Env.MapFullException) {
             return true;
         }
-        return failure instanceof LmdbNativeException e && room.isMissing(e.getResultCode());
+        return failure instanceof LmdbNativeException e && room.isMissing(e.resultCode());
     }
 
     /** Reads the value of an encoded {@link DataKey}. */
@@ -173,11 +173,11 @@ final class KvEnvironment implements AutoCloseable {
         LmdbException last = null;
         for (long bytes = LARGEST_MAP_BYTES; bytes >= SMALLEST_MAP_BYTES; bytes /= 4) {
             try {
-                return Env.create(DirectBufferProxy.PROXY_DB)
-                        .setMapSize(bytes)
-                        .setMaxDbs(3)
-                        .setMaxReaders(MAX_READERS)
-                        .open(directory.toFile(), EnvFlags.MDB_NOTLS);
+                return Env.builder(DirectBufferProxy.PROXY_DB)
+                        .mapSize(bytes)
+                        .maxDbs(3)
+                        .maxReaders(MAX_READERS)
+                        .flags(EnvFlags.MDB_NOTLS).open(directory);
             } catch (LmdbException e) {
                 last = e;
             }

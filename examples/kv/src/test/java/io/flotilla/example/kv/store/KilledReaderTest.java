@@ -31,10 +31,10 @@ class KilledReaderTest {
         private Tool() {}
 
         public static void main(String[] arguments) throws IOException {
-            try (Env<DirectBuffer> env = Env.create(DirectBufferProxy.PROXY_DB)
-                            .open(Path.of(arguments[0]).toFile(), EnvFlags.MDB_RDONLY_ENV, EnvFlags.MDB_NOTLS);
+            try (Env<DirectBuffer> env = Env.builder(DirectBufferProxy.PROXY_DB)
+                            .flags(EnvFlags.MDB_RDONLY_ENV, EnvFlags.MDB_NOTLS).open(Path.of(arguments[0]));
                     Txn<DirectBuffer> txn = env.txnRead()) {
-                System.out.println("reads " + txn.getId());
+                System.out.println("reads " + txn.id());
                 int end = System.in.read();
                 System.exit(end);
             }

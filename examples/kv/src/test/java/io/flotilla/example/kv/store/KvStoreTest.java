@@ -168,8 +168,8 @@ class KvStoreTest {
     }
 
     private void setFormat(String version) {
-        try (Env<ByteBuffer> env = Env.create().setMaxDbs(3).open(directory.toFile())) {
-            env.openDbi("meta").put(direct("format"), direct(version));
+        try (Env<ByteBuffer> env = Env.builder().maxDbs(3).open(directory)) {
+            env.dbiBuilder().name("meta").defaultComparator().open().put(direct("format"), direct(version));
         }
     }
 

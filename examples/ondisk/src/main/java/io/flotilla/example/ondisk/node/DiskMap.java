@@ -102,8 +102,8 @@ public final class DiskMap implements AutoCloseable {
     private DiskMap(Path directory, Env<ByteBuffer> env) {
         this.directory = directory;
         this.env = env;
-        slots = List.of(env.openDbi("a", DbiFlags.MDB_CREATE), env.openDbi("b", DbiFlags.MDB_CREATE));
-        head = env.openDbi("head", DbiFlags.MDB_CREATE);
+        slots = List.of(env.dbiBuilder().name("a").defaultComparator().flags(DbiFlags.MDB_CREATE).open(), env.dbiBuilder().name("b").defaultComparator().flags(DbiFlags.MDB_CREATE).open());
+        head = env.dbiBuilder().name("head").defaultComparator().flags(DbiFlags.MDB_CREATE).open();
         try (Txn<ByteBuffer> txn = env.txnWrite()) {
             Head found = readHead(txn);
             slots.get(1 - found.slot()).drop(txn); // discards any partly loaded snapshot
@@ -120,11 +120,11 @@ public final class DiskMap implements AutoCloseable {
         try {
             NewEnvironment.makeIfAbsent(directory, "data.mdb", 0600);
             ReaderSlots.prepare(directory, MAX_READERS);
-            Env<ByteBuffer> env = Env.create()
-                    .setMapSize(MAP_BYTES)
-                    .setMaxDbs(3)
-                    .setMaxReaders(MAX_READERS)
-                    .open(directory.toFile(), EnvFlags.MDB_NOTLS);
+            Env<ByteBuffer> env = Env.builder()
+                    .mapSize(MAP_BYTES)
+                    .maxDbs(3)
+                    .maxReaders(MAX_READERS)
+                    .flags(EnvFlags.MDB_NOTLS).open(directory);
             try {
                 return new DiskMap(directory, env);
             } catch (LmdbException e) {
@@ -352,7 +352,7 @@ public final class DiskMap implements AutoCloseable {
 
     private boolean isFull(LmdbException failure) {
         return failure instanceof Env.MapFullException
-                || (failure instanceof LmdbNativeException e && FULL_CODES.contains(e.getResultCode()))
+                || (failure instanceof LmdbNativeException e && FULL_CODES.contains(e.resultCode()))
                 || directory.toFile().getUsableSpace() < FULL_BELOW_BYTES; // a full disk can cause a short write
     }
 
