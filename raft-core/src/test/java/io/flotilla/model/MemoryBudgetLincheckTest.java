@@ -1,9 +1,9 @@
 package io.flotilla.model;
 
-import org.jetbrains.lincheck.datastructures.Operation;
-import org.jetbrains.lincheck.datastructures.Param;
 import org.jetbrains.lincheck.datastructures.IntGen;
 import org.jetbrains.lincheck.datastructures.ModelCheckingOptions;
+import org.jetbrains.lincheck.datastructures.Operation;
+import org.jetbrains.lincheck.datastructures.Param;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -50,9 +50,10 @@ public class MemoryBudgetLincheckTest {
 
     private static void check(int threads, int iterations, int invocations) {
         new ModelCheckingOptions()
-                        .iterations(iterations)
-                        .invocationsPerIteration(invocations)
-                        .threads(threads)
-                        .actorsPerThread(3).check(MemoryBudgetLincheckTest.class);
+                .iterations(iterations)
+                .invocationsPerIteration(invocations)
+                .threads(threads)
+                .actorsPerThread(3)
+                .check(MemoryBudgetLincheckTest.class);
     }
 }

@@ -1,11 +1,11 @@
 package io.flotilla.request;
 
 import io.flotilla.model.MemoryBudget;
+import org.jetbrains.lincheck.datastructures.IntGen;
 import org.jetbrains.lincheck.datastructures.Operation;
 import org.jetbrains.lincheck.datastructures.Param;
-import org.jetbrains.lincheck.datastructures.IntGen;
-import org.jetbrains.lincheck.datastructures.ThreadIdGen;
 import org.jetbrains.lincheck.datastructures.StressOptions;
+import org.jetbrains.lincheck.datastructures.ThreadIdGen;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -46,9 +46,10 @@ public class ProposalLimitLincheckTest {
     @Test
     void everyScheduleIsLinearizable() {
         new StressOptions()
-                        .iterations(30)
-                        .invocationsPerIteration(2_000)
-                        .threads(3)
-                        .actorsPerThread(3).check(ProposalLimitLincheckTest.class);
+                .iterations(30)
+                .invocationsPerIteration(2_000)
+                .threads(3)
+                .actorsPerThread(3)
+                .check(ProposalLimitLincheckTest.class);
     }
 }

@@ -64,12 +64,19 @@ public final class LmdbCompaction {
         return Env.builder(DirectBufferProxy.PROXY_DB)
                 .mapSize(mapBytes)
                 .maxDbs(databases)
-                .filePermissions(FILE_MODE).flags(EnvFlags.MDB_NOSUBDIR, EnvFlags.MDB_NOLOCK, mode).open(file);
+                .filePermissions(FILE_MODE)
+                .flags(EnvFlags.MDB_NOSUBDIR, EnvFlags.MDB_NOLOCK, mode)
+                .open(file);
     }
 
     private static void copy(Env<DirectBuffer> source, Env<DirectBuffer> target, @Nullable String name) {
-        Dbi<DirectBuffer> from = source.dbiBuilder().name(name).defaultComparator().open();
-        Dbi<DirectBuffer> to = target.dbiBuilder().name(name).defaultComparator().flags(DbiFlags.MDB_CREATE).open();
+        Dbi<DirectBuffer> from =
+                source.dbiBuilder().name(name).defaultComparator().open();
+        Dbi<DirectBuffer> to = target.dbiBuilder()
+                .name(name)
+                .defaultComparator()
+                .flags(DbiFlags.MDB_CREATE)
+                .open();
         try (Txn<DirectBuffer> read = source.txnRead();
                 Cursor<DirectBuffer> cursor = from.openCursor(read)) {
             for (boolean more = cursor.first(); more; ) {

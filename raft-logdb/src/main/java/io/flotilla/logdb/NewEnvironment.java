@@ -50,7 +50,9 @@ public final class NewEnvironment {
         Files.deleteIfExists(unfinished);
         try (Env<DirectBuffer> env = Env.builder(DirectBufferProxy.PROXY_DB)
                 .mapSize(MAP_BYTES)
-                .filePermissions(mode).flags(EnvFlags.MDB_NOSUBDIR, EnvFlags.MDB_NOLOCK).open(unfinished)) {
+                .filePermissions(mode)
+                .flags(EnvFlags.MDB_NOSUBDIR, EnvFlags.MDB_NOLOCK)
+                .open(unfinished)) {
             env.sync(true);
         }
         Files.move(unfinished, directory.resolve(name), StandardCopyOption.ATOMIC_MOVE);

@@ -112,7 +112,8 @@ public final class ReaderSlots {
      */
     private static void clearDeadReaders(Path directory) throws IOException {
         try (Env<DirectBuffer> env = Env.builder(DirectBufferProxy.PROXY_DB)
-                .flags(EnvFlags.MDB_RDONLY_ENV, EnvFlags.MDB_NOTLS).open(directory)) {
+                .flags(EnvFlags.MDB_RDONLY_ENV, EnvFlags.MDB_NOTLS)
+                .open(directory)) {
             env.readerCheck();
             env.txnRead().close();
         } catch (Env.ReadersFullException e) {

@@ -199,7 +199,8 @@ class BadDirectoryTest {
         refused(Reason.FOREIGN, "another application's LMDB database");
         try (Env<DirectBuffer> env = environment();
                 Txn<DirectBuffer> txn = env.txnRead()) {
-            assertThat(env.dbiBuilder().unnamed().defaultComparator().open().get(txn, utf8("theirs"))).isNotNull();
+            assertThat(env.dbiBuilder().unnamed().defaultComparator().open().get(txn, utf8("theirs")))
+                    .isNotNull();
         }
     }
 
@@ -277,7 +278,10 @@ class BadDirectoryTest {
     }
 
     private Env<DirectBuffer> environment() {
-        return Env.builder(DirectBufferProxy.PROXY_DB).mapSize(1 << 30).flags(EnvFlags.MDB_NOTLS).open(directory);
+        return Env.builder(DirectBufferProxy.PROXY_DB)
+                .mapSize(1 << 30)
+                .flags(EnvFlags.MDB_NOTLS)
+                .open(directory);
     }
 
     private static void put(Env<DirectBuffer> env, String key, String value) {

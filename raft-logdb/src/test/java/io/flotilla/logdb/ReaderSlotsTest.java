@@ -143,8 +143,9 @@ class ReaderSlotsTest {
     void slotsOfAnEarlierProcessWithTheSameIdAreFreeThoughAToolHasTheStoreOpen() throws Exception {
         open().close();
         try (Tool tool = Tool.start(directory, 1)) {
-            Env<DirectBuffer> earlier =
-                    Env.builder(DirectBufferProxy.PROXY_DB).flags(EnvFlags.MDB_NOTLS).open(directory);
+            Env<DirectBuffer> earlier = Env.builder(DirectBufferProxy.PROXY_DB)
+                    .flags(EnvFlags.MDB_NOTLS)
+                    .open(directory);
             for (int slot = tool.slots; slot < ALL - 1; slot++) {
                 var unused = earlier.txnRead();
             }

@@ -20,7 +20,8 @@ final class SlotsChild {
     public static void main(String[] arguments) throws IOException {
         Env<DirectBuffer> env = Env.builder(DirectBufferProxy.PROXY_DB)
                 .mapSize(1 << 30)
-                .flags(EnvFlags.MDB_NOTLS).open(Path.of(arguments[0]));
+                .flags(EnvFlags.MDB_NOTLS)
+                .open(Path.of(arguments[0]));
         List<Txn<DirectBuffer>> taken = new ArrayList<>();
         int wanted = arguments.length > 1 ? Integer.parseInt(arguments[1]) : Integer.MAX_VALUE;
         try {

@@ -109,7 +109,10 @@ class SlotsInMemoryTest {
     }
 
     private static Env<DirectBuffer> environment(Path store) {
-        return Env.builder(DirectBufferProxy.PROXY_DB).mapSize(1 << 20).flags(EnvFlags.MDB_NOTLS).open(store);
+        return Env.builder(DirectBufferProxy.PROXY_DB)
+                .mapSize(1 << 20)
+                .flags(EnvFlags.MDB_NOTLS)
+                .open(store);
     }
 
     @Test

@@ -6,10 +6,10 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledHeapByteBuf;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import org.jetbrains.lincheck.datastructures.Operation;
-import org.jetbrains.lincheck.datastructures.Param;
 import org.jetbrains.lincheck.datastructures.BooleanGen;
 import org.jetbrains.lincheck.datastructures.IntGen;
+import org.jetbrains.lincheck.datastructures.Operation;
+import org.jetbrains.lincheck.datastructures.Param;
 import org.jetbrains.lincheck.datastructures.StressOptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -103,9 +103,10 @@ public class OutboxLincheckTest {
     @Test
     void everyScheduleIsLinearizable() {
         new StressOptions()
-                        .iterations(30)
-                        .invocationsPerIteration(2_000)
-                        .threads(3)
-                        .actorsPerThread(3).check(OutboxLincheckTest.class);
+                .iterations(30)
+                .invocationsPerIteration(2_000)
+                .threads(3)
+                .actorsPerThread(3)
+                .check(OutboxLincheckTest.class);
     }
 }

@@ -10,7 +10,6 @@ import org.agrona.DirectBuffer;
  */
 public final class JvmFlags {
     private static final String NEEDED = "jdk.internal.misc";
-    
 
     private JvmFlags() {}
 
@@ -34,7 +33,7 @@ public final class JvmFlags {
 
     /** It tries a call, because a later JDK denies the access without any flag. */
     private static boolean deniesUnsafe() {
-        
+
         try {
             Class<?> type = Class.forName("sun.misc.Unsafe");
             Field instance = type.getDeclaredField("theUnsafe");

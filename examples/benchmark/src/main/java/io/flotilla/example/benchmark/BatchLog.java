@@ -35,7 +35,8 @@ final class BatchLog implements SaveTarget {
         this.kept = kept;
         env = Env.builder(DirectBufferProxy.PROXY_DB)
                 .mapSize(KeyedLog.MAP_BYTES)
-                .flags(KeyedLog.FLAGS).open(directory);
+                .flags(KeyedLog.FLAGS)
+                .open(directory);
         dbi = env.dbiBuilder().unnamed().defaultComparator().open();
     }
 

@@ -38,7 +38,10 @@ final class KeyedLog implements SaveTarget {
     private final Long2LongHashMap deleted = new Long2LongHashMap(0);
 
     KeyedLog(Path directory) {
-        env = Env.builder(DirectBufferProxy.PROXY_DB).mapSize(MAP_BYTES).flags(FLAGS).open(directory);
+        env = Env.builder(DirectBufferProxy.PROXY_DB)
+                .mapSize(MAP_BYTES)
+                .flags(FLAGS)
+                .open(directory);
         dbi = env.dbiBuilder().unnamed().defaultComparator().open();
     }
 

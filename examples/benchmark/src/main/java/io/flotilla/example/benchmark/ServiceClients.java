@@ -61,7 +61,7 @@ public final class ServiceClients {
                     Set<String> now = new TreeSet<>();
                     Thread.getAllStackTraces().keySet().stream()
                             .filter(thread -> !before.contains(thread))
-                            .forEach(thread -> now.add(thread.getName() + "#" + thread.getId()));
+                            .forEach(thread -> now.add(thread.getName() + "#" + thread.threadId()));
                     most = now.size() > most.size() ? now : most;
                 }
             }

@@ -39,8 +39,7 @@ class BareJvmTest {
     @Test
     void withTheFlagsOfTheBuildNoJvmWarnsOfAnything() throws IOException {
         String[] flags = ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-                .filter(flag -> flag.startsWith("--")
-                        || flag.startsWith("-Dflotilla.development"))
+                .filter(flag -> flag.startsWith("--") || flag.startsWith("-Dflotilla.development"))
                 .toArray(String[]::new);
         assertThat(run(Redirect.to(directory.resolve("errors").toFile()), flags))
                 .endsWith("hello, world");

@@ -148,7 +148,8 @@ class CommandLineTest extends NodesTestBase {
                 .mapSize(1 << 30)
                 .maxDbs(3)
                 .open(nodes.dataDir(2).resolve("kv"))) {
-            Dbi<DirectBuffer> data = env.dbiBuilder().name("data").defaultComparator().open();
+            Dbi<DirectBuffer> data =
+                    env.dbiBuilder().name("data").defaultComparator().open();
             try (Txn<DirectBuffer> txn = env.txnWrite()) {
                 data.drop(txn);
                 txn.commit();

@@ -2,11 +2,11 @@ package io.flotilla.example.kv.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.io.Console;
 import io.flotilla.FlotillaException;
 import io.flotilla.cli.Table;
 import io.flotilla.example.kv.api.Durations;
 import io.flotilla.example.kv.api.Json;
+import java.io.Console;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.Locale;
@@ -68,7 +68,9 @@ abstract class Action implements Callable<Integer> {
                 .setStyle(ProgressBarStyle.ASCII)
                 .setUpdateIntervalMillis(200);
         Console console = System.console();
-        return (console != null && console.isTerminal() ? bar : bar.setConsumer(new DelegatingProgressBarConsumer(line -> {}, 80)))
+        return (console != null && console.isTerminal()
+                        ? bar
+                        : bar.setConsumer(new DelegatingProgressBarConsumer(line -> {}, 80)))
                 .build();
     }
 

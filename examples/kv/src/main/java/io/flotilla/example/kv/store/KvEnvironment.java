@@ -61,9 +61,21 @@ final class KvEnvironment implements AutoCloseable {
         this.directory = directory;
         this.room = new DiskRoom(directory);
         this.env = env;
-        data = env.dbiBuilder().name("data").defaultComparator().flags(DbiFlags.MDB_CREATE).open();
-        groups = env.dbiBuilder().name("groups").defaultComparator().flags(DbiFlags.MDB_CREATE).open();
-        meta = env.dbiBuilder().name("meta").defaultComparator().flags(DbiFlags.MDB_CREATE).open();
+        data = env.dbiBuilder()
+                .name("data")
+                .defaultComparator()
+                .flags(DbiFlags.MDB_CREATE)
+                .open();
+        groups = env.dbiBuilder()
+                .name("groups")
+                .defaultComparator()
+                .flags(DbiFlags.MDB_CREATE)
+                .open();
+        meta = env.dbiBuilder()
+                .name("meta")
+                .defaultComparator()
+                .flags(DbiFlags.MDB_CREATE)
+                .open();
     }
 
     /**
@@ -177,7 +189,8 @@ final class KvEnvironment implements AutoCloseable {
                         .mapSize(bytes)
                         .maxDbs(3)
                         .maxReaders(MAX_READERS)
-                        .flags(EnvFlags.MDB_NOTLS).open(directory);
+                        .flags(EnvFlags.MDB_NOTLS)
+                        .open(directory);
             } catch (LmdbException e) {
                 last = e;
             }

@@ -32,7 +32,8 @@ class KilledReaderTest {
 
         public static void main(String[] arguments) throws IOException {
             try (Env<DirectBuffer> env = Env.builder(DirectBufferProxy.PROXY_DB)
-                            .flags(EnvFlags.MDB_RDONLY_ENV, EnvFlags.MDB_NOTLS).open(Path.of(arguments[0]));
+                            .flags(EnvFlags.MDB_RDONLY_ENV, EnvFlags.MDB_NOTLS)
+                            .open(Path.of(arguments[0]));
                     Txn<DirectBuffer> txn = env.txnRead()) {
                 System.out.println("reads " + txn.id());
                 int end = System.in.read();

@@ -102,8 +102,22 @@ public final class DiskMap implements AutoCloseable {
     private DiskMap(Path directory, Env<ByteBuffer> env) {
         this.directory = directory;
         this.env = env;
-        slots = List.of(env.dbiBuilder().name("a").defaultComparator().flags(DbiFlags.MDB_CREATE).open(), env.dbiBuilder().name("b").defaultComparator().flags(DbiFlags.MDB_CREATE).open());
-        head = env.dbiBuilder().name("head").defaultComparator().flags(DbiFlags.MDB_CREATE).open();
+        slots = List.of(
+                env.dbiBuilder()
+                        .name("a")
+                        .defaultComparator()
+                        .flags(DbiFlags.MDB_CREATE)
+                        .open(),
+                env.dbiBuilder()
+                        .name("b")
+                        .defaultComparator()
+                        .flags(DbiFlags.MDB_CREATE)
+                        .open());
+        head = env.dbiBuilder()
+                .name("head")
+                .defaultComparator()
+                .flags(DbiFlags.MDB_CREATE)
+                .open();
         try (Txn<ByteBuffer> txn = env.txnWrite()) {
             Head found = readHead(txn);
             slots.get(1 - found.slot()).drop(txn); // discards any partly loaded snapshot
@@ -124,7 +138,8 @@ public final class DiskMap implements AutoCloseable {
                     .mapSize(MAP_BYTES)
                     .maxDbs(3)
                     .maxReaders(MAX_READERS)
-                    .flags(EnvFlags.MDB_NOTLS).open(directory);
+                    .flags(EnvFlags.MDB_NOTLS)
+                    .open(directory);
             try {
                 return new DiskMap(directory, env);
             } catch (LmdbException e) {

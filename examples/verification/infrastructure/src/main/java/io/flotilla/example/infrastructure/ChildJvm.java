@@ -96,8 +96,7 @@ public final class ChildJvm {
 
     private static String[] withAccessFlags(String... jvmFlags) {
         Stream<String> accessFlags = ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-                .filter(flag -> flag.startsWith("--")
-                        || flag.startsWith("-Dflotilla.development"));
+                .filter(flag -> flag.startsWith("--") || flag.startsWith("-Dflotilla.development"));
         return Stream.concat(accessFlags, Stream.of(jvmFlags)).toArray(String[]::new);
     }
 
