@@ -194,7 +194,7 @@ public sealed interface HostMessage {
         }
     }
 
-    /** A message of {@link Handshake#BOOTSTRAP_CHECKS}. */
+    /** A message of the checks at the bootstrap of a group. */
     sealed interface Bootstrap extends HostMessage {}
 
     /** Asks for a {@link GroupList}, once the receiver has persisted the sender's {@code store}. */

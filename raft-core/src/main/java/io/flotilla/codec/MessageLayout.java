@@ -57,10 +57,7 @@ final class MessageLayout {
     static final int SECOND = 48;
     static final int THIRD = 56;
     static final int FOURTH = 64;
-    /**
-     * A flag in a ReplicateAck's match index: the sender is restoring a snapshot. Sent only to hosts with
-     * {@link Handshake#RESTORING_ACKS}.
-     */
+    /** A flag in a ReplicateAck's match index: the sender is restoring a snapshot. */
     static final long RESTORING_BIT = Long.MIN_VALUE;
 
     private static final ByteOrder LE = ByteOrder.LITTLE_ENDIAN;

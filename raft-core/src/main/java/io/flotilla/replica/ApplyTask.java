@@ -194,6 +194,7 @@ public final class ApplyTask implements ReplicaMachine.Results {
         return machine.readingIndex();
     }
 
+    @SuppressWarnings("MixedMutabilityReturnType") // callers only read it
     private List<EntryBlock> decompressedBlocks() {
         for (int i = 0; i < blocks.size(); i++) {
             if (blocks.get(i).isCompressed()) {

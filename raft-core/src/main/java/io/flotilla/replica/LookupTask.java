@@ -44,6 +44,7 @@ public final class LookupTask implements GroupWork {
     }
 
     /** Whether a lookup may block, usually on a disk. */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     public boolean mayBlock() {
         for (int i = 0; i < reads.size(); i++) {
             Object query = reads.get(i).query();
@@ -119,6 +120,7 @@ public final class LookupTask implements GroupWork {
                 : null;
     }
 
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     private void serve(ReadRequest read) {
         Object answer = null;
         FlotillaException failure = null;

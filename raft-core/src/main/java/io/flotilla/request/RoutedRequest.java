@@ -46,6 +46,7 @@ public abstract sealed class RoutedRequest<T extends @Nullable Object> extends T
      * Takes a permit from {@code limit}, replacing any current permit. If the request does not fit, returns false and
      * leaves the request without a permit.
      */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     public final boolean acquirePermit(MemoryLimit limit) {
         if (permit != limit) {
             releasePermit();

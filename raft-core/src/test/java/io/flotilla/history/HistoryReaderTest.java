@@ -76,6 +76,7 @@ class HistoryReaderTest {
     }
 
     @Test
+    @SuppressWarnings("JdkObsolete") // the test names its encodings
     void byteOrderMarkIsSkippedAndUtf16IsReported() throws Exception {
         assertThat(read("\ufeff" + FIRST).byKey()).hasSize(1);
         for (String mark : List.of("", "\ufeff")) {

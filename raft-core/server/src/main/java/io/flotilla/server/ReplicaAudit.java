@@ -195,6 +195,7 @@ final class ReplicaAudit {
         }
     }
 
+    @SuppressWarnings("MixedMutabilityReturnType") // callers only read it
     private Map<Long, List<String>> read() {
         try {
             return new TreeMap<>(Json.decode(Files.readAllBytes(file), Stored.class).servers);

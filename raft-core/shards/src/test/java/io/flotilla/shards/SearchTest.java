@@ -89,7 +89,7 @@ class SearchTest {
         search = from.length == 0 ? search : search.from(SortKey.of(from));
         search = before.length == 0 ? search : search.before(SortKey.of(before));
         Comparator<Integer> rising = Comparator.<Integer, byte[]>comparing(sortKeys::get, Arrays::compareUnsigned)
-                .thenComparing(i -> RowKeys.hash(bytes("k" + i)));
+                .thenComparingLong(i -> RowKeys.hash(bytes("k" + i)));
 
         assertThat((descending ? search.descending() : search)
                         .stream(new byte[0]).map(MatchPage.Match::keyText))

@@ -119,7 +119,8 @@ final class SortedSearches {
                     RowKeys.hash(match.key()));
             if (place.rank < from
                     || place.rank >= before
-                    || (last != null && Place.RISING.compare(last, place) * (descending ? -1 : 1) >= 0)) {
+                    || (last != null
+                            && (descending ? Place.RISING.reversed() : Place.RISING).compare(last, place) >= 0)) {
                 violation.accept(IN_ORDER + ", but " + match.keyText() + " has " + place + " after " + last);
             }
             last = place;

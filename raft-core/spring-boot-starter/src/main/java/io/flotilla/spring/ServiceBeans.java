@@ -30,6 +30,7 @@ final class ServiceBeans {
     }
 
     /** Resolves singletons now, because a replica can also start while the context closes and resolves nothing. */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     static Supplier<PartitionMachine> of(ListableBeanFactory beans) {
         List<String> entities = List.of(beans.getBeanNamesForType(Entity.class));
         List<String> machines = List.of(beans.getBeanNamesForType(PartitionMachine.class));

@@ -660,6 +660,7 @@ public final class TaskPool {
         }
 
         /** Returns the running task if it has made no progress since the last check; otherwise null. */
+        @SuppressWarnings("ReferenceEquality") // identity is meant
         private @Nullable Runnable observe(long nowNs) {
             Runnable now = current;
             long progress = now instanceof MeteredWork work ? work.progress() : 0;
@@ -678,6 +679,7 @@ public final class TaskPool {
             return now;
         }
 
+        @SuppressWarnings("ReferenceEquality") // identity is meant
         private void checkForStuckTasks(long nowNs) {
             Runnable now = observe(nowNs);
             if (now == null || stopsItsOwner || nowNs - seenNs < stuckNs) {

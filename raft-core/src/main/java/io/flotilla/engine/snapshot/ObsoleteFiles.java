@@ -51,6 +51,7 @@ final class ObsoleteFiles {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     private void deleteAll(Queue<String> names) {
         for (String name = names.poll(); name != null; name = names.poll()) {
             try {

@@ -30,6 +30,7 @@ public final class PreferredHosts implements LongFunction<Set<String>> {
     }
 
     @Override
+    @SuppressWarnings("MixedMutabilityReturnType") // callers only read it
     public Set<String> apply(long groupId) {
         try {
             return new TreeSet<>(function.apply(groupId));

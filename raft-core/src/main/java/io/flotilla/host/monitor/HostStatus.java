@@ -41,6 +41,7 @@ public record HostStatus(
     /** A log store commit that takes longer than this is reported as a problem. */
     public static final long SLOW_COMMIT_MS = 2_000;
 
+    @SuppressWarnings("TimeUnitConversionChecker") // the constant is a whole number of the larger unit
     public HostHealth health() {
         boolean live = !lifecycle.isClosed() && engine.health().failure() == null;
         List<String> missing = missingReplicas(); // first, so that a replica that starts now is in one of the lists

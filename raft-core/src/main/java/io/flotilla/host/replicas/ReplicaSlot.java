@@ -85,6 +85,7 @@ final class ReplicaSlot {
     }
 
     /** A join waits for the next invitation if {@code opening} ended without activating a replica. */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     void endOpening(CompletableFuture<@Nullable Void> opening) {
         if (isJoining() && opened == opening) {
             enter(ReplicaPhase.AWAITING_INVITATION);

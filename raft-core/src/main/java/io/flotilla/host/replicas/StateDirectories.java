@@ -130,6 +130,7 @@ public final class StateDirectories {
         return root == null ? null : new ReplicaDirectory(root, key.groupId(), key.replicaId());
     }
 
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     private void addStore(SharedStore store) {
         if (sharedStores.get(store.root()) != store && sharedStores.put(store.root(), store) != store) {
             deletionsWait.set(true);

@@ -41,6 +41,7 @@ final class Observers {
      * @param hidden true for a state right before the SET at {@code boundary}, which only steps invoked by then can
      *     observe
      */
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     Branch settle(Branch here, boolean hidden) {
         int state = here.state();
         int boundary = here.boundary();

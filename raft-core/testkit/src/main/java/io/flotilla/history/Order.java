@@ -79,7 +79,7 @@ final class Order {
         }
         // An inserted operation sorts after the one that it was placed behind.
         result.sort(Comparator.comparingInt(Placed::behind)
-                .thenComparing(each -> placed.contains(each.operation()) ? 0 : 1)
+                .thenComparingInt(each -> placed.contains(each.operation()) ? 0 : 1)
                 .thenComparingInt(Placed::moment));
         return new Order(all, result.stream().map(Placed::operation).toList());
     }

@@ -65,6 +65,7 @@ class CrashDiskTest {
     }
 
     @Test
+    @SuppressWarnings("JUnitMethodInvoked") // it tests the contract itself
     void powerFailureFindsAMissingFsync(@TempDir Path root) throws Exception {
         contract(root.resolve("with"), true, file -> new SumFile(file) {
                     @Override

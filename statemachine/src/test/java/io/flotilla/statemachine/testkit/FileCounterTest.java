@@ -47,6 +47,7 @@ class FileCounterTest extends DirectoryStateMachineContract {
     }
 
     @Test
+    @SuppressWarnings("JUnitMethodInvoked") // it tests the contract itself
     void findsAHardLinkToAFileThatChanges(@TempDir Path directory) {
         machines = () -> new FileCounter(100) {
             private Path file = directory;

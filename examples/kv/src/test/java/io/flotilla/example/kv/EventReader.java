@@ -53,6 +53,7 @@ final class EventReader implements AutoCloseable {
     }
 
     /** Returns the events up to the next id or error, as "put KEY=VALUE", "delete KEY" or "error CODE". */
+    @SuppressWarnings("MixedMutabilityReturnType") // callers only read it
     List<String> burst() throws IOException {
         List<String> events = new ArrayList<>();
         String name = "";

@@ -64,6 +64,7 @@ class OperatorFilesTest extends NodesTestBase {
     }
 
     @Test
+    @SuppressWarnings("InlineFormatString") // too long for its use
     void commandsAcceptPemFilesWithTrailingSpaces() throws IOException {
         Path pki = directory.resolve("pki");
         nodes.succeeds(1, "certs", pki.toString(), "--nodes=n1=127.0.0.1");

@@ -169,7 +169,7 @@ enum Surface {
             return types;
         }
 
-        /** Adds the documented members of types whose other members serve the simulator's own tests. */
+        // Adds the documented members of types whose other members serve the simulator's own tests.
         @Override
         SortedSet<String> lines() throws IOException {
             SortedSet<String> lines = super.lines();

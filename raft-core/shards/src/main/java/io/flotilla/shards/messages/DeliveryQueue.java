@@ -105,6 +105,7 @@ final class DeliveryQueue {
                 });
     }
 
+    @SuppressWarnings("MixedMutabilityReturnType") // callers only read it
     private synchronized List<Waiting> takeIfDue() {
         if (running || waiting.isEmpty()) {
             return List.of();

@@ -80,6 +80,7 @@ final class SettlementQueue {
                 });
     }
 
+    @SuppressWarnings("MixedMutabilityReturnType") // callers only read it
     private synchronized List<Waiting> takeIfDue() {
         if (running || waiting.isEmpty()) {
             return List.of();

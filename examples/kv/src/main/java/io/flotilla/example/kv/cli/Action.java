@@ -61,6 +61,7 @@ abstract class Action implements Callable<Integer> {
     }
 
     /** A bar on standard error, drawn only on a terminal. */
+    @SuppressWarnings("SystemConsoleNull") // the default console of JDK 25 can be null
     final ProgressBar progressBar(String task, long total) {
         ProgressBarBuilder bar = new ProgressBarBuilder()
                 .setTaskName(task)

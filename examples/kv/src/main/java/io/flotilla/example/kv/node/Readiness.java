@@ -40,7 +40,6 @@ public final class Readiness implements AutoCloseable {
     private static final long POLL_MS = 500;
     private static final String NETWORK_ADVICE = "; check its load, and the network in both directions";
 
-    /** Part of the error with which peers refuse a host that has a new log store and was not started with --join. */
     /** The condition for moving a node's data directory aside. A leader alone may be damaged, or have no majority. */
     public static final String RUNS_ELSEWHERE =
             "each of the node's groups has a working majority and an undamaged replica on the other nodes";

@@ -189,6 +189,7 @@ public abstract class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     public final void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (event == TimeoutHandler.REQUEST_TIMEOUT && !ending) {
             discardRequest();

@@ -95,6 +95,7 @@ public final class ServerTls implements AutoCloseable {
         thread.shutdownNow();
     }
 
+    @SuppressWarnings("ReferenceEquality") // identity is meant
     private JdkSslContext context() {
         SSLContext inForce = credentials.context();
         JdkSslContext made = context;

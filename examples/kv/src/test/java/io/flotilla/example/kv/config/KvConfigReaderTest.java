@@ -78,6 +78,7 @@ class KvConfigReaderTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
+    @SuppressWarnings("JdkObsolete") // the test names its encodings
     void aFileMeansTheSameHoweverAnEditorSavesIt(String encoding) throws Exception {
         String text = """
             host.id = "n1"\r

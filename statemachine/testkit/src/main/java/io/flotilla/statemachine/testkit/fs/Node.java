@@ -75,10 +75,7 @@ final class Node {
         return new Attributes(isDirectory, length, this);
     }
 
-    private record Attributes(
-            @Override boolean isDirectory,
-            @Override long size,
-            @Override Object fileKey) implements BasicFileAttributes {
+    private record Attributes(boolean isDirectory, long size, Object fileKey) implements BasicFileAttributes {
         @Override
         public FileTime lastModifiedTime() {
             return FileTime.fromMillis(0);

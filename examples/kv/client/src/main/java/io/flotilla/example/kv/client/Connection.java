@@ -278,6 +278,7 @@ final class Connection {
      * Fails calls that are late, and closes the connection of a node that hangs. Returns whether to discard this
      * object.
      */
+    @SuppressWarnings("TimeUnitConversionChecker") // the constant is a whole number of the larger unit
     boolean expire(long nowNs, long timeoutNs) {
         if (!isUsable()) {
             return nowNs - activeNs > AVOID_NS;
