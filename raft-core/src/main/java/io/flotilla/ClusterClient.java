@@ -200,4 +200,8 @@ public final class ClusterClient implements GroupCaller, AutoCloseable {
         EngineThreads.requireNonEngineThread("ClusterClient.close");
         client.close();
     }
+
+    NamedGroups names() {
+        return client.names;
+    }
 }

@@ -35,6 +35,8 @@ import org.agrona.concurrent.UnsafeBuffer;
  * and u8 witness after each member.
  * With the compression feature bit, u8 codec (0 none, 1 LZ4) follows destroyed.
  * With the bit for application versions, i32 applicationVersion comes next.
+ *
+ * Version 4 is version 3 with the bit for names, and with the string name before the highest replicaId.
  * </pre>
  */
 public final class MembershipCodec {
@@ -46,6 +48,9 @@ public final class MembershipCodec {
 
     /** The version of groups that use optional features. Release 0.2 cannot read it. */
     public static final int FEATURES_VERSION = 3;
+
+ /** The version of named groups, and of the metadata group that has them. Release 0.12 cannot read it. */
+ public static final int NAMES_VERSION = 4;
 
     /** The maximum number of replicas in a joint membership, counting both configurations. */
     private static final int MAX_REPLICAS = 2 * Limits.MAX_MEMBERS;
@@ -101,10 +106,10 @@ public final class MembershipCodec {
             Membership membership = switch (version) {
                 case VERSION -> readPlain(reader);
                 case DETAILED_VERSION -> readDetailed(reader, GroupFeatures.NONE);
-                case FEATURES_VERSION -> readDetailed(reader, readFeatures(reader));
+                case FEATURES_VERSION, NAMES_VERSION -> readDetailed(reader, readFeatures(reader));
                 default ->
                     throw new BadFrameException(
-                            "version must be " + VERSION + " to " + FEATURES_VERSION + ", found " + version);
+                            "version must be " + VERSION + " to " + NAMES_VERSION + ", found " + version);
             };
             for (int i = guardBytes(membership.features()); i > 0; i--) {
                 if (reader.readByte() != 0) {
@@ -112,14 +117,20 @@ public final class MembershipCodec {
                 }
             }
             reader.requireEnd();
-            if (membership.isPlain() != (version == VERSION)
-                    || membership.features().equals(GroupFeatures.NONE) == (version == FEATURES_VERSION)) {
+            if (version != versionOf(membership)) {
                 throw new BadFrameException("version " + version + " does not match the encoded content");
             }
             return membership;
         } catch (BadFrameException | IllegalArgumentException e) {
             throw new CorruptRecordException("membership of " + length + " bytes: " + e.getMessage());
         }
+    }
+
+    private static int versionOf(Membership membership) {
+        if (membership.features().equals(GroupFeatures.NONE)) {
+            return membership.isPlain() ? VERSION : DETAILED_VERSION;
+        }
+        return membership.features().supports(GroupFeatures.NAMES) ? NAMES_VERSION : FEATURES_VERSION;
     }
 
     private static void putPlain(FrameBuffer body, Membership membership) {
@@ -151,7 +162,7 @@ public final class MembershipCodec {
     private static void putDetailed(FrameBuffer body, Membership membership) {
         GroupFeatures features = membership.features();
         boolean hasFeatures = !features.equals(GroupFeatures.NONE);
-        body.appendByte(hasFeatures ? FEATURES_VERSION : DETAILED_VERSION);
+        body.appendByte(versionOf(membership));
         if (hasFeatures) {
             body.appendLong(features.supported());
             body.appendInt(features.leaseMs());
@@ -161,7 +172,10 @@ public final class MembershipCodec {
             }
             if (features.supports(GroupFeatures.APPLICATION_VERSIONS)) {
                 body.appendInt(features.applicationVersion());
-            }
+ }
+ if (features.supports(GroupFeatures.NAMES)) {
+ body.appendString(features.name(), Limits.MAX_NAME_BYTES);
+ }
         }
         body.appendLong(membership.highestReplicaId());
         body.appendByte(membership.members().size());
@@ -274,6 +288,7 @@ public final class MembershipCodec {
         boolean destroyed = reader.readBoolean();
         boolean lz4 = (supported & GroupFeatures.COMPRESSION) != 0 && reader.readBoolean();
         int version = (supported & GroupFeatures.APPLICATION_VERSIONS) == 0 ? 0 : reader.readInt();
-        return new GroupFeatures(supported, leaseMs, destroyed, lz4 ? Compression.LZ4 : Compression.NONE, version);
+        String name = (supported & GroupFeatures.NAMES) == 0 ? "" : reader.readString(Limits.MAX_NAME_BYTES);
+ return new GroupFeatures(supported, leaseMs, destroyed, lz4 ? Compression.LZ4 : Compression.NONE, version, name);
     }
 }

@@ -9,9 +9,10 @@ package io.flotilla.model;
  * @param destroyed whether this is the group's last membership: once it is committed, all replicas are deleted
  * @param compression how the leader compresses new entries
  * @param applicationVersion the version of the application that the group requires; 0 if it requires none
+ * @param name the {@linkplain io.flotilla.NamedGroups name} that the group has had from its start; empty for none
  */
 public record GroupFeatures(
-        long supported, int leaseMs, boolean destroyed, Compression compression, int applicationVersion) {
+        long supported, int leaseMs, boolean destroyed, Compression compression, int applicationVersion, String name) {
     /** Feature bit: client sessions. Hosts announce the same bits in their handshake. */
     public static final long SESSIONS = 1L << 8;
     /** Feature bit: leader leases. */
@@ -46,14 +47,20 @@ public record GroupFeatures(
     /** Feature bit: the state format 5 of the shards. It works as {@link #SHARD_MESSAGES} does. */
     public static final long SHARD_FORMAT_5 = 1L << 63;
 
+    /**
+     * Feature bit: names. It is recorded for each named group, and for the metadata group before the first one. Release
+     * 0.12 cannot read such a membership.
+     */
+    public static final long NAMES = 1L << 29;
+
     /** The longest lease. An election can be delayed by this long. */
     public static final int MAX_LEASE_MS = 60_000;
     /** The state of a group that has used no optional feature. */
     public static final GroupFeatures NONE = new GroupFeatures(0, 0, false);
 
     /**
-     * @throws IllegalArgumentException if {@code leaseMs} is out of range, or {@code applicationVersion} is negative or
-     *     lacks its feature bit
+     * @throws IllegalArgumentException if {@code leaseMs} is out of range, {@code applicationVersion} is negative, or that
+     *     version or the name lacks its feature bit
      */
     public GroupFeatures {
         if (leaseMs < 0 || leaseMs > MAX_LEASE_MS) {
@@ -64,6 +71,30 @@ public record GroupFeatures(
                     "an application version must be 0, or positive and have its feature bit, not "
                             + applicationVersion);
         }
+        if (!name.isEmpty() && (supported & NAMES) == 0) {
+            throw new IllegalArgumentException("a name needs its feature bit");
+        }
+    }
+
+    /** Creates the state of a group without a name. */
+    public GroupFeatures(long supported, int leaseMs, boolean destroyed, Compression compression, int version) {
+        this(supported, leaseMs, destroyed, compression, version, "");
+    }
+
+    /**
+     * Returns the features with which a group starts. A named one has sessions at once, because all hosts support them.
+     *
+     * @param name empty for none
+     * @param version 0 for none
+     */
+    public static GroupFeatures initial(String name, int version) {
+        long bits = (name.isEmpty() ? 0 : NAMES | SESSIONS) | (version == 0 ? 0 : APPLICATION_VERSIONS);
+        return new GroupFeatures(bits, 0, false, Compression.NONE, version, name);
+    }
+
+    /** Returns a copy with further feature bits, for a group that goes on. */
+    public GroupFeatures with(long bits) {
+        return new GroupFeatures(supported | bits, leaseMs, false, compression, applicationVersion, name);
     }
 
     /** Creates the state of a group that requires no application version. */

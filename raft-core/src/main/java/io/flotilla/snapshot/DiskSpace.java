@@ -131,6 +131,14 @@ public final class DiskSpace {
         claims.removeIf(claim -> claim.name.equals(name));
     }
 
+    /** Checks that the snapshot directory can take these bytes beside its reserve. Blocks. */
+    public void requireForUpload(long bytes) throws IOException {
+        DiskUsage usage = snapshotDirectory == null ? null : DiskUsage.of(snapshotDirectory);
+        if (snapshotDirectory != null && usage != null) {
+            require(snapshotDirectory, usage.freeBytes(), bytes, usage.reserveBytes());
+        }
+    }
+
     /** Checks that a file that is being saved for a transfer may grow by {@code moreBytes}. Blocks. */
     void requireForSave(long writtenBytes, long moreBytes) throws IOException {
         DiskUsage usage = snapshotDirectory == null ? null : DiskUsage.of(snapshotDirectory);

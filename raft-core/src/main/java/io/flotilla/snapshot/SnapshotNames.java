@@ -16,11 +16,18 @@ public final class SnapshotNames {
     private static final Pattern NAME =
             Pattern.compile(NUMBER + "-" + NUMBER + "-" + NUMBER + "(?:-[0-9a-f]{1,16})?(?:(?:-directory)?-transfer)?");
 
+    private static final Pattern UPLOAD = Pattern.compile("upload-[0-9]{16}");
+
     private SnapshotNames() {}
+
+    /** The name of the file that is uploaded for the restore of a named group. */
+    public static String ofUpload(long groupId) {
+        return "upload-" + groupId;
+    }
 
     /** Whether a name has the form that a host gives its snapshots. */
     public static boolean hasOwnForm(String name) {
-        return NAME.matcher(name).matches();
+        return NAME.matcher(name).matches() || UPLOAD.matcher(name).matches();
     }
 
     /**
@@ -32,7 +39,7 @@ public final class SnapshotNames {
     public static boolean isOwnFile(SnapshotStorage storage, String name, LongPredicate knowsGroup) {
         Matcher parts = NAME.matcher(name);
         if (!parts.matches()) {
-            return false;
+ return UPLOAD.matcher(name).matches();
         }
         try {
             long groupId = Long.parseLong(parts.group(1));

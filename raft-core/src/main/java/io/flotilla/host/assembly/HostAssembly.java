@@ -1,5 +1,9 @@
 package io.flotilla.host.assembly;
 
+import io.flotilla.request.ReadRequest;
+import io.flotilla.engine.runtime.TaskLoop;
+import io.flotilla.host.names.NameCalls;
+import io.flotilla.host.names.CallerNames;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.HostInfo;
@@ -95,6 +99,7 @@ public final class HostAssembly {
     public final HostGroups groups;
     public final HostReads reads;
     public final HostStatus status;
+ public final CallerNames names;
     public final ReplicaRecovery recovery;
     public final HostCallRouter hostCalls;
     public final InactiveMembers inactiveMembers;
@@ -156,7 +161,12 @@ public final class HostAssembly {
                     groups,
                     new CommandReader(store, positions));
             this.reads = new HostReads(requests, calls, store, positions, subscriptions);
-            this.condition = new ConditionReporter(engine, replicas);
+            this.names = new CallerNames(
+                    new NameCalls(requests, (service, request, timeout) -> hostCalls.call(config.hostId(), service, request, timeout), calls::nextToken),
+                    new TaskLoop("named-files", clock, engine.threads()::startAgent),
+ sessions::propose,
+ (groupId, query, timeout) -> HostReads.asBytes(calls.read(groupId, query, ReadRequest.READ_INDEX, timeout)));
+ this.condition = new ConditionReporter(engine, replicas);
             this.stateDisks = new StateDiskWatch(engine, lifecycle.directories, replicas);
             this.status =
                     new HostStatus(engine, lifecycle, replicas, copies, recovery::missingReplicas, this::agentProblems);
@@ -343,8 +353,9 @@ public final class HostAssembly {
                 inactiveMembers,
                 recovery.failed,
                 catalog,
-                creator,
-                Objects.requireNonNullElse(config.leaderBalancing(), LeaderBalancing.DEFAULT));
+ creator,
+ config.resolver(),
+ Objects.requireNonNullElse(config.leaderBalancing(), LeaderBalancing.DEFAULT));
     }
 
     private @Nullable Placement placement() {
@@ -463,6 +474,7 @@ public final class HostAssembly {
             }
         } finally {
             clients.close(AGENT_STOP_MS);
+ names.close(AGENT_STOP_MS);
             lifecycle.slots.abandonStops();
             closed.countDown();
             if (interrupted) {

@@ -132,7 +132,11 @@ public final class BootstrapService {
         });
     }
 
-    private void start(GroupConfig defaults, Membership members) {
+    /** What the application's resolver gives an initial member. */
+    public record Resolved(GroupConfig settings, StateMachineFactory factory) {}
+
+    /** Calls user code. */
+    public static Resolved resolve(@Nullable ReplicaResolver resolver, GroupConfig defaults) {
         if (resolver == null) {
             throw new FlotillaException.InvalidRequest("there is no resolver; set NodeHostConfig.Builder.resolver");
         }
@@ -145,10 +149,15 @@ public final class BootstrapService {
             throw new FlotillaException.InvalidRequest(
                     "the resolver's settings change the group or its members; derive them from the defaults");
         }
+        return new Resolved(settings, factory);
+    }
+
+    private void start(GroupConfig defaults, Membership members) {
+        Resolved resolved = resolve(resolver, defaults);
         if (members.isPlain()) {
-            lifecycle.start(settings, factory);
+            lifecycle.start(resolved.settings, resolved.factory);
         } else {
-            lifecycle.startRegistered(settings, factory, members);
+            lifecycle.startRegistered(resolved.settings, resolved.factory, members);
         }
     }
 }

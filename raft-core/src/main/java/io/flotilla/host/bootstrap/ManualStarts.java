@@ -74,7 +74,8 @@ public final class ManualStarts {
         nextSearchNs = network.clock().nanoTime() + SEARCH_VALID_NS;
     }
 
-    public void importSnapshot(GroupConfig group, Path file, StateMachineFactory factory) {
+    public void importSnapshot(GroupConfig group, Path path, StateMachineFactory factory) {
+ SnapshotImport.Source file = SnapshotImport.Source.of(path);
         searchRegistry(group);
         long groupId = group.groupId();
         GroupRegistry found = registry.get();
@@ -102,7 +103,6 @@ public final class ManualStarts {
         lifecycle.start(group, factory, file, members);
     }
 
-    /** The membership names this store, so the group uid does too, and a wiped host cannot repeat the import. */
     private Membership soleMember(GroupConfig group) {
         String hostId = network.hostId();
         Map<Long, String> voters = group.foundingMembership().voters();
@@ -111,11 +111,14 @@ public final class ManualStarts {
                     + voters.values() + ", because the group registry is on; name only host " + hostId
                     + ", and placement adds the other replicas");
         }
+        return soleMember(network, group.replicaId());
+    }
+
+    /** The membership names this store, so the group uid does too, and a wiped host cannot repeat the import. */
+    public static Membership soleMember(HostNetwork network, long replicaId) {
         SortedMap<Long, Member> members = new TreeMap<>();
-        members.put(
-                group.replicaId(),
-                Member.of(hostId, MemberRole.VOTER).withStore(network.identity().storeIncarnation()));
-        return Membership.of(members, new TreeSet<>(), group.replicaId());
+        members.put(replicaId, Member.of(network.hostId(), MemberRole.VOTER).withStore(network.identity().storeIncarnation()));
+        return Membership.of(members, new TreeSet<>(), replicaId);
     }
 
     private Duration attemptTimeout() {

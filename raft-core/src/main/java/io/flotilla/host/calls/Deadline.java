@@ -15,16 +15,16 @@ public final class Deadline {
     private static final long FIRST_PAUSE_NS = 20_000_000L;
     private static final long MAX_PAUSE_NS = 500_000_000L;
 
-    private final RequestIntake requests;
+    private final RequestPort requests;
     private final long deadlineNs;
     private final IntSupplier pauseFactor;
 
-    public Deadline(RequestIntake requests, Duration timeout) {
+    public Deadline(RequestPort requests, Duration timeout) {
         this(requests, timeout, () -> 1);
     }
 
     /** @param pauseFactor see {@link CallPacer#pauseFactor} */
-    public Deadline(RequestIntake requests, Duration timeout, IntSupplier pauseFactor) {
+    public Deadline(RequestPort requests, Duration timeout, IntSupplier pauseFactor) {
         this.pauseFactor = pauseFactor;
         this.requests = requests;
         this.deadlineNs = requests.nowNs() + Request.timeoutNs(timeout);
@@ -40,9 +40,9 @@ public final class Deadline {
         return left.compareTo(limit) < 0 ? left : limit;
     }
 
-    /** The remaining time, but at most {@link RequestIntake#attemptTimeout}. */
+    /** The remaining time, but at most {@link RequestPort#attemptTimeoutNs}. */
     public Duration step() {
-        return atMost(requests.attemptTimeout());
+        return atMost(Duration.ofNanos(requests.attemptTimeoutNs()));
     }
 
     /** An error that {@link #retry} treats as temporary, and reports at the deadline. */
@@ -77,7 +77,7 @@ public final class Deadline {
         private @Nullable FlotillaException lastAttempt;
 
         Retries(
-                RequestIntake requests,
+                RequestPort requests,
                 IntSupplier pauseFactor,
                 String action,
                 Outcome outcome,

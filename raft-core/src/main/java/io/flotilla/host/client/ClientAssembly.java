@@ -1,5 +1,7 @@
 package io.flotilla.host.client;
 
+import io.flotilla.host.names.NameCalls;
+import io.flotilla.host.names.CallerNames;
 import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
 import io.flotilla.LogEntry;
@@ -57,6 +59,7 @@ public final class ClientAssembly {
     private static final long STOP_MS = 1_000;
 
     public final HostSessions sessions;
+ public final CallerNames names;
 
     private final ClientTransport transport;
     private final AgentRunner threads;
@@ -89,6 +92,17 @@ public final class ClientAssembly {
         this.sessions = new HostSessions(requests, this::proposeOpening);
         this.subscribers = new SubscriberThreads(clock, agent -> threads.start(agent, this::onFailure), onLoop);
         this.subscriptions = new OpenSubscriptions(loop, subscribers);
+        this.names = new CallerNames(
+                new NameCalls(requests, (service, request, timeout) -> call("", service, request, timeout), this::nextToken),
+                new TaskLoop("named-files", clock, agent -> threads.start(agent, this::onFailure)),
+ sessions::propose,
+ (groupId, query, timeout) -> query(groupId, query, false, timeout));
+ }
+
+    private long nextToken() {
+        synchronized (tokens) {
+            return tokens.nextLong();
+        }
     }
 
     /** Creates the transport, and begins to dial the seeds. */
@@ -157,10 +171,7 @@ public final class ClientAssembly {
     }
 
     private CompletableFuture<Session> proposeOpening(long groupId, boolean isManaged, Duration timeout) {
-        long token;
-        synchronized (tokens) {
-            token = SessionEntry.newToken(tokens.nextLong(), isManaged);
-        }
+        long token = SessionEntry.newToken(nextToken(), isManaged);
         return SessionOpener.open(requests, groupId, token, Request.timeoutNs(timeout));
     }
 
@@ -234,6 +245,7 @@ public final class ClientAssembly {
             requests.close(cause);
             threads.await(subscribers.close(), STOP_MS);
             loop.stopWith(() -> requests.router.close(cause), STOP_MS);
+ names.close(STOP_MS);
         } finally {
             transport.close();
             if (interrupted) {

@@ -133,12 +133,7 @@ public final class OfflineRepair {
         SortedMap<Long, Member> members = new TreeMap<>();
         members.put(replicaId, only);
         return Membership.of(members, new TreeSet<>(), before.highestReplicaId() + PASSED_IDS)
-                .withFeatures(new GroupFeatures(
-                        before.features().supported(),
-                        before.features().leaseMs(),
-                        false,
-                        before.features().compression(),
-                        before.features().applicationVersion()));
+                .withFeatures(before.features().with(0));
     }
 
     public void repair(RepairPlan plan, int generation) {

@@ -1,5 +1,10 @@
 package io.flotilla.host.placement;
 
+import java.util.function.BiPredicate;
+import java.util.Collections;
+import java.util.ArrayList;
+import io.flotilla.host.names.NameServices;
+import io.flotilla.model.GroupFeatures;
 import io.flotilla.GroupState;
 import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.host.bootstrap.BootstrapService.Status;
@@ -36,12 +41,14 @@ final class Creations {
     private static final int MAX_WAITING = 65_536;
     private static final int STEPS_PER_ATTEMPT = 6;
 
-    private final PlacementContext host;
+    private record Waiting(long groupId, @Nullable String name) {}
+
+ private final PlacementContext host;
     private final RegistryRequests registry;
     /** The waiting and running attempts, by group id. */
     private final Map<Long, CompletableFuture<RegistryRecord>> attempts = new TreeMap<>();
 
-    private final ArrayDeque<Long> waiting = new ArrayDeque<>();
+    private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
     /** Whether a thread is starting attempts. This prevents deep recursion if many attempts fail at once. */
     private boolean starting;
 
@@ -59,18 +66,22 @@ final class Creations {
 
     CompletableFuture<RegistryRecord> serve(long groupId) {
         GroupCreator.requireApplicationGroup(groupId);
-        return attempt(groupId);
+        return attempt(groupId, "");
     }
 
-    /** Queues an attempt to create the group, or returns the attempt in progress. */
-    CompletableFuture<RegistryRecord> attempt(long groupId) {
+    /**
+     * Queues an attempt to create the group, or returns the attempt in progress.
+     *
+     * @param name empty for none; null to only continue a recorded creation, because a repair may have dropped it
+     */
+    CompletableFuture<RegistryRecord> attempt(long groupId, @Nullable String name) {
         CompletableFuture<RegistryRecord> result;
         synchronized (this) {
             if (waiting.size() >= MAX_WAITING) {
                 return CompletableFuture.failedFuture(Deadline.notYet(MAX_WAITING + " other creations are waiting"));
             }
             result = attempts.computeIfAbsent(groupId, id -> {
-                waiting.add(id);
+                waiting.add(new Waiting(id, name));
                 return new CompletableFuture<>();
             });
         }
@@ -85,9 +96,9 @@ final class Creations {
             }
             starting = true;
         }
-        for (Long next = takeNext(); next != null; next = takeNext()) {
-            long groupId = next;
-            CompletableFuture<RegistryRecord> running = run(groupId);
+        for (Waiting next = takeNext(); next != null; next = takeNext()) {
+ long groupId = next.groupId;
+ CompletableFuture<RegistryRecord> running = run(groupId, next.name);
             var unused = running.whenComplete((record, cause) -> {
                 var unusedResult = Futures.relay(running, remove(groupId));
                 startWaiting();
@@ -95,7 +106,7 @@ final class Creations {
         }
     }
 
-    private synchronized @Nullable Long takeNext() {
+    private synchronized @Nullable Waiting takeNext() {
         starting = !waiting.isEmpty() && attempts.size() - waiting.size() < MAX_RUNNING;
         return starting ? waiting.remove() : null;
     }
@@ -104,12 +115,12 @@ final class Creations {
         return Objects.requireNonNull(attempts.remove(groupId));
     }
 
-    private CompletableFuture<RegistryRecord> run(long groupId) {
+    private CompletableFuture<RegistryRecord> run(long groupId, @Nullable String name) {
         Deadline deadline =
                 new Deadline(host.requests(), host.requests().attemptTimeout().multipliedBy(STEPS_PER_ATTEMPT));
         return registry.get(groupId, deadline.step())
                 .thenCompose(record ->
-                        record.state() == GroupState.ABSENT ? register(groupId, deadline) : resume(record, deadline))
+                        record.state() == GroupState.ABSENT && name != null ? register(groupId, name, deadline) : resume(record, deadline))
                 .thenCompose(record -> startMembers(record, deadline));
     }
 
@@ -141,21 +152,39 @@ final class Creations {
                 : registry.advance(record, GroupState.FAILED, deadline.step());
     }
 
-    private CompletableFuture<RegistryRecord> register(long groupId, Deadline deadline) {
+    private CompletableFuture<RegistryRecord> register(long groupId, String name, Deadline deadline) {
+        HostChooser latest = requireChooser();
+        Membership chosen = latest.choose(groupId, connectedHosts());
+        Membership members = name.isEmpty() ? chosen : chosen.withFeatures(GroupFeatures.initial(name, latest.requiredVersion));
+        RegistryRecord record =
+                new RegistryRecord(groupId, host.creator().uidOf(groupId, members), GroupState.CREATING, members);
+        return registry.change(RegistryState.CREATE, latest.configVersion(), record, deadline.step());
+    }
+
+    /** Chooses the hosts of a group that is about to be restored. The one that would lead it takes the file. */
+    NameServices.Start chooseStart(long groupId) {
+        HostChooser latest = requireChooser();
+        List<String> voters = new ArrayList<>(latest.choose(groupId, connectedHosts()).voters().values());
+        Collections.swap(voters, 0, Math.floorMod(groupId, voters.size()));
+        return new NameServices.Start(latest.requiredVersion, voters);
+    }
+
+    private HostChooser requireChooser() {
         HostChooser latest = chooser;
         if (latest == null) {
             throw Deadline.notYet("the leader of the metadata group has not polled the hosts yet");
         }
+        return latest;
+    }
+
+    private BiPredicate<String, Long> connectedHosts() {
         PeerIncarnations peers = host.network().incarnations();
         Map<String, Transport.ConnectionInfo> connections = host.network().connections();
-        Membership members = latest.choose(groupId, (hostId, store) -> {
+        return (hostId, store) -> {
             Transport.ConnectionInfo connection = connections.get(hostId);
             return store.equals(peers.stores().of(hostId))
                     && (peers.isOwn(hostId) || (connection != null && connection.connected()));
-        });
-        RegistryRecord record =
-                new RegistryRecord(groupId, host.creator().uidOf(groupId, members), GroupState.CREATING, members);
-        return registry.change(RegistryState.CREATE, latest.configVersion(), record, deadline.step());
+        };
     }
 
     private CompletableFuture<RegistryRecord> startMembers(RegistryRecord record, Deadline deadline) {

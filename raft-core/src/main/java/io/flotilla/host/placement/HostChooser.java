@@ -20,7 +20,10 @@ import org.agrona.collections.LongHashSet;
 
 /** Chooses the initial members of new groups by the planner's rules: pins, then zones, then load. Thread safe. */
 final class HostChooser {
-    private final PlacementConfig config;
+    /** The highest application version that a group of the cluster requires. */
+ final int requiredVersion;
+
+ private final PlacementConfig config;
     private final Map<String, ClusterView.Host> states;
     private final Map<String, Long> stores;
     private final Map<String, Integer> replicaCounts = new TreeMap<>();
@@ -29,8 +32,9 @@ final class HostChooser {
     private final LongHashSet existing = new LongHashSet();
 
     /** @param stores the store incarnations of the hosts that may be chosen */
-    HostChooser(PlacementConfig config, ClusterView view, Map<String, Long> stores) {
-        this.config = config;
+    HostChooser(PlacementConfig config, ClusterView view, Map<String, Long> stores, int requiredVersion) {
+ this.requiredVersion = requiredVersion;
+ this.config = config;
         this.states = view.hosts();
         this.stores = stores;
         states.values().forEach(host -> existing.addAll(host.stoppedGroups()));

@@ -62,11 +62,15 @@ record HostRegistration(PlacementContext host, HostPlacement placement, Registry
                         .toList());
     }
 
-    /** Fetches and records the groups of a host from that group id on, and then registers the host. */
+    /**
+     * Fetches and records the groups of a host from that group id on, and then registers the host. Their names come
+     * first, because nothing would ask again for a group that has a record.
+     */
     CompletableFuture<ProposalResult> register(String hostId, long firstGroup) {
 
         return host.hostCalls()
                 .call(hostId, SERVICE, firstGroup, host.requests().attemptTimeout())
+                .thenCompose(answer -> new NameRequests(host, placement, registry).register(hostId, firstGroup).thenApply(named -> answer))
                 .thenCompose(answer -> {
                     List<RegistryRecord> page = answer.records;
                     return registry.propose(

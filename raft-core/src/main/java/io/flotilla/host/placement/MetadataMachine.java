@@ -1,5 +1,6 @@
 package io.flotilla.host.placement;
 
+import java.util.function.Function;
 import io.flotilla.FlotillaException;
 import io.flotilla.ReplicaResolver;
 import io.flotilla.StateHash;
@@ -29,19 +30,17 @@ import org.jspecify.annotations.Nullable;
  * holds a configuration is stored if it has the next version number, and its result is the previous version.
  *
  * <p>While the registry is empty, a snapshot is just the configuration. Otherwise it is the byte -1, the i32 length and
- * bytes of the configuration, and the registry.
+ * bytes of the configuration, and the registry. Once names are used, it starts with -2, and they precede the registry.
  */
 public final class MetadataMachine implements StateMachine {
     static final StateMachineFactory FACTORY = StateMachineFactory.inMemory((group, replica) -> new MetadataMachine());
 
-    /** The local query for a copy of the registry. */
-    static final Object COPY_REGISTRY = new Object();
-
-    /** The local query for the term in which a creation in progress was recorded. Its answer is null if unknown. */
-    record CreationTerm(long groupId) {}
+    /** A local query. Its function must change nothing, and return nothing that a command changes. */
+ record Question(Function<RegistryState, ? extends @Nullable Object> function) {}
 
     private static final int PAGE_QUERY_BYTES = Long.BYTES + Integer.BYTES;
     private static final byte WITH_REGISTRY = -1;
+ private static final byte WITH_NAMES = -2;
 
     private byte[] config = {};
     private RegistryState registry = new RegistryState();
@@ -106,12 +105,9 @@ public final class MetadataMachine implements StateMachine {
 
     @Override
     public @Nullable Object lookup(Object query) throws IOException {
-        if (COPY_REGISTRY.equals(query)) {
-            return registry.copy();
-        }
-        if (query instanceof CreationTerm creation) {
-            return registry.creationTerms.get(creation.groupId);
-        }
+        if (query instanceof Question question) {
+ return question.function.apply(registry);
+ }
         if (query instanceof byte[] bytes && bytes.length == PAGE_QUERY_BYTES) {
             ByteBuffer in = ByteBuffer.wrap(bytes);
             return registry.open ? registry.page(in.getLong(), in.getInt()) : null;
@@ -135,7 +131,7 @@ public final class MetadataMachine implements StateMachine {
             return;
         }
         DataOutputStream data = new DataOutputStream(out);
-        data.writeByte(WITH_REGISTRY);
+        data.writeByte(registry.names.isUsed() ? WITH_NAMES : WITH_REGISTRY);
         data.writeInt(config.length);
         data.write(config);
         registry.write(data);
@@ -149,10 +145,11 @@ public final class MetadataMachine implements StateMachine {
     void restore(InputStream in) throws IOException {
         config = in.readAllBytes();
         registry = new RegistryState();
-        if (config.length > 0 && config[0] == WITH_REGISTRY) {
+        if (config.length > 0 && (config[0] == WITH_REGISTRY || config[0] == WITH_NAMES)) {
+ boolean withNames = config[0] == WITH_NAMES;
             DataInputStream data = new DataInputStream(new ByteArrayInputStream(config, 1, config.length - 1));
             config = data.readNBytes(data.readInt());
-            registry = RegistryState.read(data);
+            registry = RegistryState.read(data, withNames);
         }
     }
 }

@@ -1,5 +1,7 @@
 package io.flotilla.host.placement;
 
+import org.jspecify.annotations.Nullable;
+import io.flotilla.ReplicaResolver;
 import io.flotilla.config.LeaderBalancing;
 import io.flotilla.engine.EngineHealth;
 import io.flotilla.engine.HostNetwork;
@@ -40,4 +42,5 @@ public record PlacementContext(
         FailedReplicas failedReplicas,
         ReplicaCatalog catalog,
         GroupCreator creator,
+ @Nullable ReplicaResolver resolver,
         LeaderBalancing leaderBalancing) {}

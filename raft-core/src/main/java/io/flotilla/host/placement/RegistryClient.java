@@ -219,17 +219,19 @@ record RegistryClient(PlacementContext host, Placement placement, RegistryReques
                 () -> hasRegistry(placement.cached())
                         ? call.get()
                         : placement.read(deadline.step()).thenCompose(config -> {
-                            if (config == null) {
-                                throw Deadline.notYet(
-                                        "placement has no configuration; store PlacementConfig.ofRegistry");
-                            }
-                            if (!config.registry()) {
-                                throw new FlotillaException.InvalidRequest(
-                                        action
-                                                + " needs the group registry; store a configuration from PlacementConfig.withRegistry");
-                            }
+                            requireRegistry(action, config);
                             return call.get();
                         }));
+    }
+
+    /** @param config as it was just read */
+    static void requireRegistry(String action, @Nullable PlacementConfig config) {
+        if (config == null) {
+            throw Deadline.notYet("placement has no configuration; store PlacementConfig.ofRegistry");
+        } else if (!config.registry()) {
+            throw new FlotillaException.InvalidRequest(
+                    action + " needs the group registry; store a configuration from PlacementConfig.withRegistry");
+        }
     }
 
     static boolean hasRegistry(@Nullable PlacementConfig config) {

@@ -36,6 +36,7 @@ final class RegistryReconciler {
     private final RegistryRequests registry;
     private final HostRegistration registration;
     private final Creations creations;
+ private final NameReconciler names;
     /** By group id: why the last attempt to create it failed. Written by the attempts' callbacks. */
     private final Map<Long, String> failures = new ConcurrentSkipListMap<>();
 
@@ -46,8 +47,9 @@ final class RegistryReconciler {
     private CompletableFuture<?> groupWork = CompletableFuture.completedFuture(null);
     private long batches;
 
-    RegistryReconciler(HostRegistration registration, Creations creations) {
-        this.host = registration.host();
+    RegistryReconciler(HostRegistration registration, Creations creations, NameReconciler names) {
+ this.names = names;
+ this.host = registration.host();
         this.registry = registration.registry();
         this.registration = registration;
         this.creations = creations;
@@ -60,6 +62,7 @@ final class RegistryReconciler {
 
     void onNotLeader() {
         creations.setChooser(null);
+ names.onNotLeader();
         failures.clear();
     }
 
@@ -81,13 +84,14 @@ final class RegistryReconciler {
             var unused = registry.propose(
                     RegistryState.OPEN, 0, new byte[0], host.requests().attemptTimeout());
         }
-        creations.setChooser(new HostChooser(config, view, state.stores));
+        creations.setChooser(new HostChooser(config, view, state.stores, registration.placement().requiredVersion));
         if (groupWork.isDone()) {
             groupWork = reconcileGroups(state, view);
         }
         failures.keySet().removeIf(groupId -> state.get(groupId).state() != GroupState.CREATING);
-        return Stream.of(
-                        state.inState(GroupState.FAILED).map(RegistryClient::describeFailure),
+        Set<String> hosts = new TreeSet<>(config.hosts().keySet());
+ hosts.addAll(hostsUp(view));
+ return Stream.of(names.reconcile(state.names, hosts).stream(), state.inState(GroupState.FAILED).map(RegistryClient::describeFailure),
                         failures.entrySet().stream()
                                 .map(failure -> "placement cannot create group " + failure.getKey() + " yet: "
                                         + failure.getValue()),
@@ -215,7 +219,7 @@ final class RegistryReconciler {
     }
 
     private CompletableFuture<?> resumeCreation(long groupId) {
-        return creations.attempt(groupId).whenComplete((record, cause) -> {
+        return creations.attempt(groupId, null).whenComplete((record, cause) -> {
             if (cause != null) {
                 failures.put(groupId, String.valueOf(cause.getMessage()));
             }

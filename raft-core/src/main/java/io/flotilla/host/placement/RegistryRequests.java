@@ -1,5 +1,7 @@
 package io.flotilla.host.placement;
 
+import io.flotilla.FlotillaException;
+import java.util.function.Function;
 import io.flotilla.GroupState;
 import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
@@ -30,6 +32,12 @@ record RegistryRequests(PlacementContext host) {
                         .get(0));
     }
 
+    /** Proposes a command for names, and returns whether it is accepted. */
+    CompletableFuture<Boolean> decide(byte operation, long argument, byte[] body, Duration timeout) {
+        return propose(operation, argument, body, timeout)
+                .thenApply(result -> result.data() != null && result.data().length > 0);
+    }
+
     CompletableFuture<RegistryRecord> advance(RegistryRecord record, GroupState state, Duration timeout) {
         return change(RegistryState.ADVANCE, 0, record.withState(state), timeout);
     }
@@ -51,18 +59,16 @@ record RegistryRequests(PlacementContext host) {
                 .query(Placement.METADATA_GROUP, MetadataMachine.pageQuery(firstGroup, limit), false, timeout)
                 .thenApply(answer -> {
                     if (answer == null) {
-                        throw Deadline.notYet(
-                                "the registry has not recorded the existing groups yet; every configured host must be up once");
-                    }
+ throw notOpen();
+ }
                     return RegistryRecord.decode(ByteBuffer.wrap(answer));
                 });
     }
 
     /** Copies the whole registry from the local replica, linearizably. */
     CompletableFuture<RegistryState> copy(Duration timeout) {
-        return readLocally(MetadataMachine.COPY_REGISTRY, timeout)
-                .thenApply(answer -> (RegistryState) Objects.requireNonNull(answer));
-    }
+        return ask(RegistryState::copy, timeout);
+ }
 
     /** Whether a quorum repair is known to have followed the recording of a creation. Needs the local replica. */
     CompletableFuture<Boolean> precedesRepair(long groupId, Duration timeout) {
@@ -72,14 +78,22 @@ record RegistryRequests(PlacementContext host) {
         }
         return local.leader().repairCount() == 0
                 ? CompletableFuture.completedFuture(false)
-                : readLocally(new MetadataMachine.CreationTerm(groupId), timeout)
+                : this.<@Nullable Long>ask(state -> state.creationTerms.get(groupId), timeout)
                         .thenApply(term -> term != null
                                 && Repair.separatesTerms(
-                                        (Long) term, local.leader().term()));
+                                        term, local.leader().term()));
     }
 
-    private CompletableFuture<@Nullable Object> readLocally(Object query, Duration timeout) {
-        return host.requests()
+    /** Reads the local replica linearizably; see {@link MetadataMachine.Question}. */
+    @SuppressWarnings("unchecked") // the answer is the function's
+    <T extends @Nullable Object> CompletableFuture<T> ask(Function<RegistryState, T> function, Duration timeout) {
+        Object query = new MetadataMachine.Question(function);
+        return (CompletableFuture<T>) host.requests()
                 .submit(new ReadRequest(Placement.METADATA_GROUP, query, ReadRequest.READ_INDEX, timeout.toNanos()));
+    }
+
+    static FlotillaException notOpen() {
+        return Deadline.notYet(
+                "the registry has not recorded the existing groups yet; every configured host must be up once");
     }
 }

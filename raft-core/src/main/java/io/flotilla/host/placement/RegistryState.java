@@ -1,5 +1,9 @@
 package io.flotilla.host.placement;
 
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import io.flotilla.raft.Repair;
+import io.flotilla.host.names.NameServices;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.GroupState;
@@ -44,6 +48,20 @@ final class RegistryState {
     /** Allows creations. */
     static final byte OPEN = -6;
 
+    /** Records the names that a host has reported, as entries of {@link NameServices#ENTRY}. Begins the use of names. */
+    static final byte ADD_NAMES = -7;
+    /** Records that all hosts have reported their names. The argument is the history in which they were asked. */
+    static final byte OPEN_NAMES = -8;
+    /** Adds a pending group. The argument is its uid, and the body has {@link NameServices#IMPORT_CODEC}. */
+    static final byte RESTORE = -9;
+    /** Decides that the pending group in the argument gets its name. */
+    static final byte SWITCH = -10;
+    /** Destroys the group in the argument, if it is still pending. */
+    static final byte ABORT_RESTORE = -11;
+    /** Decides that the named group in the argument is destroyed. */
+    static final byte END = -12;
+
+    final NameIndex names = new NameIndex();
     final TreeMap<Long, RegistryRecord> groups = new TreeMap<>();
     /** The store incarnations of the registered hosts. */
     final TreeMap<String, Long> stores = new TreeMap<>();
@@ -61,11 +79,22 @@ final class RegistryState {
                 .array();
     }
 
-    /** Applies a command, and returns the resulting record of its last group, if it names one. */
+    /**
+     * Applies a command, and returns the resulting record of its last group, if it names one. A command for names
+     * returns a record only if it is accepted.
+     */
     List<RegistryRecord> apply(ByteBuffer command, long configVersion, long term) {
         byte operation = command.get();
         long argument = command.getLong();
-        if (operation == REGISTER_HOST) {
+        if (names.isUsed() || operation == ADD_NAMES) {
+            names.enter(Repair.historyOf(term), this::isCreated).forEach(groupId -> {
+                groups.remove(groupId);
+                creationTerms.remove(groupId);
+            });
+        }
+        if (operation <= ADD_NAMES) {
+            return applyToNames(operation, argument, command) ? List.of(get(argument)) : List.of();
+        } else if (operation == REGISTER_HOST) {
             stores.put(UTF_8.decode(command).toString(), argument);
         }
         open |= operation == OPEN;
@@ -74,23 +103,112 @@ final class RegistryState {
             RegistryRecord current = get(next.groupId());
             boolean absent = current.state() == GroupState.ABSENT;
             boolean allowed = switch (operation) {
-                case CREATE -> absent && open && argument == configVersion && next.members() != null;
+                case CREATE -> absent && open && argument == configVersion && next.members() != null && tryName(next);
                 case ADVANCE -> mayAdvance(current, next);
                 case ABORT -> current.isUnfinished();
                 case ADD_EXISTING -> absent || (next.state() == GroupState.DESTROYED && mayAdvance(current, next));
                 default -> false;
             };
             if (allowed) {
-                groups.put(next.groupId(), next);
-                if (operation == CREATE) {
+                put(next);
+ if (operation == CREATE) {
                     creationTerms.put(next.groupId(), term);
                 } else {
                     creationTerms.remove(next.groupId());
                 }
             }
-            result = List.of(allowed ? next : current);
+            result = List.of(get(next.groupId()));
         }
         return result;
+    }
+
+    private boolean tryName(RegistryRecord created) {
+        String name = Objects.requireNonNull(created.members()).features().name();
+        return name.isEmpty() || names.tryAdd(NameIndex.Entry.of(name, created.groupId(), NameIndex.Phase.CURRENT));
+    }
+
+    /** No name has led to a group whose creation has failed, so it has no data, and makes way for another attempt. */
+    private void put(RegistryRecord next) {
+        long groupId = next.groupId();
+        if (next.state() == GroupState.DESTROYED || (next.state() == GroupState.FAILED && names.get(groupId) != null)) {
+            groups.put(groupId, next.withState(GroupState.DESTROYED));
+            creationTerms.remove(groupId);
+            abortRestore(names.pendingFor(groupId));
+            names.onDestroyed(groupId);
+        } else {
+            groups.put(groupId, next);
+        }
+    }
+
+    private boolean applyToNames(byte operation, long argument, ByteBuffer body) {
+        switch (operation) {
+            case ADD_NAMES ->
+                NameServices.ENTRY.repeated().decoder().apply(body).stream()
+                        .filter(group -> get(group.groupId()).state() != GroupState.DESTROYED)
+                        .forEach(names::onReported);
+            case OPEN_NAMES -> names.open(argument);
+            case SWITCH -> names.switchTo(argument);
+            case ABORT_RESTORE -> abortRestore(argument);
+            case RESTORE -> {
+                return addPending(NameServices.IMPORT_CODEC.decoder().apply(body), argument);
+            }
+            case END -> {
+                return end(argument);
+            }
+            default -> {}
+        }
+        return true;
+    }
+
+    private boolean addPending(NameServices.Import call, long groupUid) {
+        NameServices.Restore restore = call.restore();
+        long groupId = restore.group().groupId();
+        NameIndex.Entry entry = new NameIndex.Entry(
+                restore.group().name(), groupId, NameIndex.Phase.PENDING, restore.expectedId(), restore.fingerprint(), call.start().host());
+        if (!groups.containsKey(groupId) && isCreated(restore.expectedId()) && names.tryAdd(entry)) {
+            groups.put(groupId, new RegistryRecord(groupId, groupUid, GroupState.ACTIVE, null));
+        }
+        return entry.equals(names.get(groupId)) && get(groupId).groupUid() == groupUid;
+    }
+
+    private void abortRestore(long groupId) {
+        if (phaseOf(groupId) == NameIndex.Phase.PENDING) {
+            put(get(groupId).withState(GroupState.DESTROYED));
+        }
+    }
+
+    /** A group that has never served needs no entry in its own log. */
+    private boolean end(long groupId) {
+        if (!names.tryEnd(groupId)) {
+            return false;
+        } else if (!isCreated(groupId) || isRestoring(groupId)) {
+            put(get(groupId).withState(GroupState.DESTROYED));
+        }
+        abortRestore(names.pendingFor(groupId));
+        return true;
+    }
+
+    boolean isCreated(long groupId) {
+        return !get(groupId).isUnfinished();
+    }
+
+    boolean isEnding(long groupId) {
+        return phaseOf(groupId) == NameIndex.Phase.ENDING;
+    }
+
+    private boolean isRestoring(long groupId) {
+        NameIndex.Phase phase = phaseOf(groupId);
+        return phase != null && !phase.hasName();
+    }
+
+    private NameIndex.@Nullable Phase phaseOf(long groupId) {
+        NameIndex.Entry entry = names.get(groupId);
+        return entry == null ? null : entry.phase();
+    }
+
+    /** The record as callers see it: a restored group counts as being created until it has its name. */
+    RegistryRecord visible(RegistryRecord record) {
+        return isRestoring(record.groupId()) ? record.withState(GroupState.CREATING) : record;
     }
 
     private static boolean mayAdvance(RegistryRecord current, RegistryRecord next) {
@@ -116,13 +234,13 @@ final class RegistryState {
             if (page.size() >= Math.min(limit, RegistryRecord.PAGE)) {
                 break;
             }
-            page.add(page.isEmpty() ? record : record.withState(record.state()));
+            page.add(visible(page.isEmpty() ? record : record.withState(record.state())));
         }
         return RegistryRecord.encode(page);
     }
 
     boolean isEmpty() {
-        return !open && groups.isEmpty() && stores.isEmpty();
+        return !open && groups.isEmpty() && stores.isEmpty() && !names.isUsed();
     }
 
     RegistryState copy() {
@@ -130,10 +248,14 @@ final class RegistryState {
         copy.groups.putAll(groups);
         copy.stores.putAll(stores);
         copy.open = open;
+ copy.names.copyFrom(names);
         return copy;
     }
 
     void write(DataOutputStream out) throws IOException {
+ if (names.isUsed()) {
+ names.write(out);
+ }
         out.writeBoolean(open);
         out.writeInt(stores.size());
         for (Map.Entry<String, Long> store : stores.entrySet()) {
@@ -143,8 +265,11 @@ final class RegistryState {
         out.write(RegistryRecord.encode(groups.values()));
     }
 
-    static RegistryState read(DataInputStream in) throws IOException {
-        RegistryState state = new RegistryState();
+    static RegistryState read(DataInputStream in, boolean withNames) throws IOException {
+ RegistryState state = new RegistryState();
+ if (withNames) {
+ state.names.read(in);
+ }
         state.open = in.readBoolean();
         for (int left = in.readInt(); left > 0; left--) {
             state.stores.put(in.readUTF(), in.readLong());

@@ -28,9 +28,8 @@ public final class StoredMetadata {
 
     public SortedMap<Long, GroupState> groups() {
         SortedMap<Long, GroupState> groups = new TreeMap<>();
-        for (GroupState state : GroupState.values()) {
-            machine.registry().inState(state).forEach(record -> groups.put(record.groupId(), state));
-        }
+        RegistryState registry = machine.registry();
+ registry.groups.forEach((groupId, record) -> groups.put(groupId, registry.visible(record).state()));
         return groups;
     }
 }

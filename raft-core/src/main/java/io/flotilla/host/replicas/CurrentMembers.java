@@ -1,5 +1,6 @@
 package io.flotilla.host.replicas;
 
+import java.util.stream.Stream;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.raft.InitialState;
@@ -25,6 +26,19 @@ public record CurrentMembers(ReplicaCatalog catalog, LocalReplicas replicas) {
             }
         }
         return hosts;
+    }
+
+    /** The name of a group, as far as its replica here knows it; empty for none. */
+    public String nameOf(long groupId) {
+        ReplicaCatalog.Entry entry = catalog.get(groupId);
+        ReplicaHandle handle = replicas.get(groupId);
+        return Stream.concat(
+                        handle == null ? Stream.empty() : Stream.of(handle.membership()),
+                        entry == null ? Stream.empty() : ofStopped(entry).stream())
+                .map(membership -> membership.features().name())
+                .filter(name -> !name.isEmpty())
+                .findFirst()
+                .orElse("");
     }
 
     /** The committed and the latest membership; empty if the replica has not been active. */

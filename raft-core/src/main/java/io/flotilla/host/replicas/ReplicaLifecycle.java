@@ -77,14 +77,13 @@ public final class ReplicaLifecycle {
 
     /** As the other start methods; a new group starts from {@code imported} if a file is given. */
     public void start(
-            GroupConfig group, StateMachineFactory factory, @Nullable Path imported, @Nullable Membership registered) {
+            GroupConfig group, StateMachineFactory factory, SnapshotImport.@Nullable Source imported, @Nullable Membership registered) {
         start(group, factory, imported, registered, new SnapshotMeter());
     }
 
-    void start(
-            GroupConfig group,
+ public void start(GroupConfig group,
             StateMachineFactory factory,
-            @Nullable Path imported,
+            SnapshotImport.@Nullable Source imported,
             @Nullable Membership registered,
             SnapshotMeter meter) {
         long groupId = group.groupId();

@@ -129,7 +129,7 @@ public final class ReplicaStarter {
     Prepared prepare(
             GroupConfig group,
             StateMachineFactory factory,
-            @Nullable Path imported,
+            SnapshotImport.@Nullable Source imported,
             SnapshotMeter meter,
             StopSignal stop) {
         ReplicaCatalog.Entry entry = catalog.get(group.groupId());
@@ -161,7 +161,7 @@ public final class ReplicaStarter {
             GroupConfig group,
             Membership members,
             StateMachineFactory factory,
-            @Nullable Path imported,
+            SnapshotImport.@Nullable Source imported,
             SnapshotMeter meter,
             StopSignal stop) {
 
@@ -177,8 +177,7 @@ public final class ReplicaStarter {
         return !ReplicaCatalog.hasJoined(record) && !ReplicaCatalog.isFromRegistry(record);
     }
 
-    private Prepared bootstrapFrom(
-            Path file,
+    private Prepared bootstrapFrom(SnapshotImport.Source file,
             GroupConfig group,
             Membership members,
             StateMachineFactory factory,

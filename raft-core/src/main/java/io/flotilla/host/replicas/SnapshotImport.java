@@ -44,9 +44,28 @@ import org.jspecify.annotations.Nullable;
  * @param group the group record to store
  * @param snapshot the snapshot record to store; the state machine has not installed the snapshot yet
  * @param term the term in which the group starts
- * @param applicationVersion the version that the snapshot requires, and so the new group too
+ * @param membership the one with which the log starts. Unlike that of the group record, it has the application version
+ *     that the snapshot requires, and the name of a group that keeps its id
  */
-public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long term, int applicationVersion) {
+public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long term, MembershipEntry membership) {
+    /** A file to import. Its text names it in errors. */
+    public record Source(String text, Opener opener) {
+        /** Opens the file again for each call. */
+        @FunctionalInterface
+        public interface Opener {
+            StoredFile open() throws IOException;
+        }
+
+        public static Source of(Path file) {
+            return new Source(file.toString(), () -> FileSnapshotStorage.openFile(file));
+        }
+
+        @Override
+        public String toString() {
+            return text;
+        }
+    }
+
     /**
      * Copies {@code file} into {@code storage}, where it is durable when this returns. Blocks.
      *
@@ -56,13 +75,8 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long te
      * @throws FlotillaException.SnapshotFailed if it cannot be written
      */
     public static SnapshotImport copy(
-            Path file,
-            SnapshotStorage storage,
-            String deployment,
-            GroupConfig founding,
-            Membership members,
-            boolean anyGroup) {
-        try (StoredFile source = FileSnapshotStorage.openFile(file)) {
+            Source file, SnapshotStorage storage, String deployment, GroupConfig founding, Membership members, boolean anyGroup) {
+        try (StoredFile source = file.opener.open()) {
             SnapshotReader reader = new SnapshotReader(source);
             reader.verify();
             SnapshotHeader header = reader.header();
@@ -117,8 +131,8 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long te
 
     /** Verifies {@code file}, and returns the uid of the group that its import would start. Blocks. */
     public static long uidOf(
-            Path file, StateMachineKind kind, int hostVersion, String deployment, long groupId, Membership members) {
-        try (StoredFile source = FileSnapshotStorage.openFile(file)) {
+            Source file, StateMachineKind kind, int hostVersion, String deployment, long groupId, Membership members) {
+ try (StoredFile source = file.opener.open()) {
             SnapshotReader reader = new SnapshotReader(source);
             reader.verify();
             requireKind(file, reader.header().kindCode(), kind);
@@ -133,14 +147,14 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long te
         return GroupUid.ofImport(GroupUid.of(deployment, groupId, members), was.groupUid(), was.index(), was.term());
     }
 
-    static void requireKind(Path file, int kindCode, StateMachineKind expected) {
+    static void requireKind(Source file, int kindCode, StateMachineKind expected) {
         if (kindCode != expected.code()) {
             throw new FlotillaException.BadSnapshot(
                     file + " is not a snapshot of a state machine of kind " + expected, null);
         }
     }
 
-    static void requireVersion(Path file, int requiredVersion, int hostVersion) {
+    static void requireVersion(Source file, int requiredVersion, int hostVersion) {
         if (requiredVersion > hostVersion) {
             throw new FlotillaException.BadSnapshot(
                     file + " cannot be imported: " + ReplicaHandle.describeMissingUpgrade(requiredVersion, hostVersion),
@@ -152,18 +166,15 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long te
         return header.membership().membership().features().applicationVersion();
     }
 
-    /** An initial membership is always entry 1 of term 1. */
-    private static MembershipEntry firstEntry(Membership members, int version) {
-        return new MembershipEntry(
-                1,
-                1,
-                version == 0
-                        ? members
-                        : members.withFeatures(new GroupFeatures(
-                                GroupFeatures.APPLICATION_VERSIONS, 0, false, Compression.NONE, version)));
+    /** An initial membership is always entry 1 of term 1. A group under another id does not take the file's name. */
+    private static MembershipEntry firstEntry(Membership members, SnapshotHeader was, long groupId) {
+        GroupFeatures own = members.features();
+        String name = was.groupId() == groupId ? was.membership().membership().features().name() : own.name();
+        int version = Math.max(own.applicationVersion(), versionOf(was));
+        return new MembershipEntry(1, 1, members.withFeatures(GroupFeatures.initial(name, version)));
     }
 
-    private static FlotillaException unreadableError(Path file, IOException cause) {
+    private static FlotillaException unreadableError(Object file, IOException cause) {
         return new FlotillaException.BadSnapshot(file + " cannot be imported: " + cause.getMessage(), cause);
     }
 
@@ -189,7 +200,7 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long te
                 was.term(),
                 was.commandIndex(),
                 was.kindCode(),
-                firstEntry(members, versionOf(was)));
+                firstEntry(members, was, groupId));
         String name = groupId + "-" + founding.replicaId() + "-" + was.index()
                 + (was.kindCode() == StateMachineKind.ON_DISK.code() ? SnapshotRecord.TRANSFER_SUFFIX : "");
         long length;
@@ -210,19 +221,16 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long te
                 new GroupRecord(groupId, founding.replicaId(), groupUid, was.kindCode(), members),
                 new SnapshotRecord(
                         groupId, groupUid, name, was.index(), was.term(), was.commandIndex(), length, checksum, true),
-                term,
-                versionOf(was));
+                term, header.membership());
     }
 
-    /** The membership with which the log starts. Unlike that of the group record, it has the application version. */
-    public MembershipEntry membership() {
-        return firstEntry(group.initialMembership(), applicationVersion);
+    public int applicationVersion() {
+        return membership.membership().features().applicationVersion();
     }
 
     /** The record of that membership; empty if it is the group record's. */
     public List<WriteBatch.RecordWrite> membershipWrites() {
-        return applicationVersion == 0
-                ? List.of()
+        return membership.membership().equals(group.initialMembership()) ? List.of()
                 : List.of(new WriteBatch.RecordWrite(
                         RecordKeys.membershipsKey(group.groupId()),
                         RecordCodec.encode(new StoredRecord.MembershipsRecord(

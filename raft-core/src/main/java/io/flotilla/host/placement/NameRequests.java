@@ -1,0 +1,161 @@
+package io.flotilla.host.placement;
+
+import org.jspecify.annotations.Nullable;
+import io.flotilla.FlotillaException;
+import io.flotilla.GroupState;
+import io.flotilla.NamedGroups;
+import io.flotilla.Outcome;
+import io.flotilla.host.calls.Deadline;
+import io.flotilla.host.calls.HostService;
+import io.flotilla.host.calls.ServiceCodec;
+import io.flotilla.host.names.NameServices;
+import io.flotilla.host.replicas.CurrentMembers;
+import io.flotilla.model.GroupFeatures;
+import io.flotilla.raft.Repair;
+import io.flotilla.placement.Placement;
+import io.flotilla.placement.PlacementConfig;
+import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.request.Futures;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/** Reads the {@link NameIndex} on the metadata leader's host, and fills it with the hosts' reports. Thread safe. */
+record NameRequests(PlacementContext host, HostPlacement placement, RegistryRequests registry) {
+    /** Lists the named groups that a host has, from a group id on. A host of release 0.12 lacks this service. */
+    static final HostService<Long, List<NamedGroups.Entry>> HELD =
+            new HostService<>("flotilla.names.held", ServiceCodec.LONG, NameServices.ENTRY.repeated());
+
+    /** A page of the longest names stays below 300 KB. */
+    private static final int PAGE = NamedGroups.MAX_PAGE;
+
+    /**
+     * What a linearizable read has found.
+     *
+     * @param isOpen whether the index was complete
+     */
+    record Found<T>(T value, boolean isOpen) {
+        T complete() {
+            if (!isOpen) {
+                throw Deadline.notYet("after the repair of the metadata group, not every host has reported its named"
+                        + " groups yet; start all hosts, or remove those that are lost");
+            }
+            return value;
+        }
+    }
+
+    private record Reading<T>(T value, boolean isUsed, boolean isOpen) {}
+
+    /** @param changes whether the caller is about to make a name, which is then the moment to begin to store names */
+    <T> CompletableFuture<Found<T>> read(boolean changes, Function<RegistryState, T> question) {
+        long history = history();
+        return registry.<@Nullable Reading<T>>ask(
+                        state -> state.open ? new Reading<>(question.apply(state), state.names.isUsed(), state.names.isOpen(history)) : null,
+                        timeout())
+                .thenCompose(reading -> {
+                    if (reading == null || history != history()) {
+                        throw RegistryRequests.notOpen();
+                    } else if (reading.isUsed || (!changes && history == 0)) {
+                        return CompletableFuture.completedFuture(
+                                new Found<>(reading.value, reading.isOpen || !reading.isUsed));
+                    }
+                    return beginIfNeeded(changes)
+                            .thenCompose(begun -> begun
+                                    ? read(changes, question)
+                                    : CompletableFuture.completedFuture(new Found<>(reading.value, true)));
+                });
+    }
+
+    /** The history of the metadata group's log, as far as this host knows it. */
+    long history() {
+        ReplicaHandle local = host.replicas().get(Placement.METADATA_GROUP);
+        if (local == null) {
+            throw Deadline.notYet("this host no longer leads the metadata group");
+        }
+        return Repair.historyOf(local.leader().term());
+    }
+
+    /** Asks all hosts, because one may run release 0.12, or a repair may have lost the first name. */
+    private CompletableFuture<Boolean> beginIfNeeded(boolean changes) {
+        PlacementConfig config = Objects.requireNonNull(placement.cached());
+        List<CompletableFuture<Boolean>> answers =
+                config.hosts().keySet().stream().map(this::hasNames).toList();
+        return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
+                .thenCompose(done -> changes || answers.stream().anyMatch(CompletableFuture::join)
+                        ? record(List.of()).thenApply(any -> true)
+                        : CompletableFuture.completedFuture(false));
+    }
+
+    private CompletableFuture<Boolean> hasNames(String hostId) {
+        return host.hostCalls().call(hostId, HELD, Long.MIN_VALUE, timeout()).handle((page, cause) -> {
+            FlotillaException failure = cause == null ? null : Futures.toFlotillaException(cause);
+            if (failure instanceof FlotillaException.Unsupported) {
+                throw new FlotillaException.Unsupported("upgrade host " + hostId);
+            } else if (failure != null) {
+                throw new FlotillaException.Unavailable(
+                        Outcome.NOT_APPLIED,
+                        "the first name needs all hosts; start or remove host " + hostId + ": " + failure.getMessage(),
+                        null);
+            }
+            return !page.isEmpty();
+        });
+    }
+
+    /** Fetches the names of a host's groups from that group id on, and records them. */
+    CompletableFuture<?> register(String hostId, long firstGroup) {
+        return host.hostCalls()
+                .call(hostId, HELD, firstGroup, timeout())
+                .exceptionally(cause -> {
+                    if (Futures.toFlotillaException(cause) instanceof FlotillaException.Unsupported) {
+                        return List.of();
+                    }
+                    throw Futures.toFlotillaException(cause);
+                })
+                .thenCompose(page -> page.isEmpty()
+                        ? CompletableFuture.completedFuture(true)
+                        : record(page)
+                                .thenCompose(done ->
+                                        register(hostId, page.get(page.size() - 1).groupId() + 1))
+                                .thenApply(done -> true));
+    }
+
+    /** Release 0.12 cannot read the membership that comes first, so it never applies a command for names. */
+    private CompletableFuture<?> record(List<NamedGroups.Entry> groups) {
+        byte[] body = NameServices.ENTRY.repeated().encoder().apply(groups);
+        return host.calls()
+                .useFeature(Placement.METADATA_GROUP, GroupFeatures.NAMES, 0, timeout())
+                .thenCompose(done -> registry.propose(RegistryState.ADD_NAMES, 0, body, timeout()));
+    }
+
+    CompletableFuture<List<NamedGroups.Entry>> serveHeld(long firstGroup) {
+        CurrentMembers members = new CurrentMembers(host.catalog(), host.replicas());
+        return CompletableFuture.completedFuture(host.catalog().groupIds(id -> id >= firstGroup).stream()
+                .sorted()
+                .map(groupId -> new NamedGroups.Entry(members.nameOf(groupId), groupId))
+                .filter(group -> !group.name().isEmpty())
+                .limit(PAGE)
+                .toList());
+    }
+
+    /** Records the destruction of a group that someone has destroyed by its id. Returns whether it still runs. */
+    CompletableFuture<Boolean> isAlive(long groupId) {
+        return host.calls()
+                .findLeader(groupId, timeout())
+                .thenApply(leader -> true)
+                .exceptionallyCompose(cause -> {
+                    FlotillaException failure = Futures.toFlotillaException(cause);
+                    if (!(failure instanceof FlotillaException.GroupDestroyed)) {
+                        throw Deadline.notYet("group " + groupId + " does not answer: " + failure.getMessage());
+                    }
+                    return registry.get(groupId, timeout())
+                            .thenCompose(record -> registry.advance(record, GroupState.DESTROYED, timeout()))
+                            .thenApply(record -> false);
+                });
+    }
+
+    Duration timeout() {
+        return host.requests().attemptTimeout();
+    }
+}
