@@ -1,0 +1,244 @@
+package io.flotilla.fleet.names;
+
+import static io.flotilla.fleet.names.NamedHosts.TIMEOUT;
+import static io.flotilla.fleet.names.Tenant.word;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.GroupState;
+import io.flotilla.NamedGroups;
+import io.flotilla.Outcome;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.placement.Placement;
+import io.flotilla.sim.ClientProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Exports, restores and repairs of names. The name acme has the words a and b, and its file only a. */
+@Tag("slow")
+@SuppressWarnings("NullAway.Init") // set by JUnit, or at the start of each test
+class NamedRestoresTest {
+    private static final Duration SHORT = Duration.ofSeconds(5);
+
+    @TempDir
+    private Path directory;
+
+    private NamedHosts hosts;
+    private NamedGroups tenants;
+    private Path file;
+    private long oldId;
+
+    @AfterEach
+    void end() {
+        hosts.close();
+    }
+
+    private void start(int hostCount, int replicas) {
+        hosts = new NamedHosts(hostCount, replicas);
+        tenants = hosts.tenants;
+        file = directory.resolve("acme");
+        oldId = hosts.create("acme", "a");
+        hosts.await(tenants.export("acme", file, TIMEOUT));
+        hosts.await(tenants.propose("acme", word("b"), TIMEOUT));
+    }
+
+    @Test
+    void replacementDiscardsLaterWritesOnce() {
+        start(3, 3);
+
+        long newId = hosts.await(tenants.replace("acme", oldId, file, TIMEOUT));
+        assertThat(hosts.hostsOf(newId)).hasSize(3);
+        hosts.await(tenants.propose("acme", word("c"), TIMEOUT));
+
+        assertRefused(tenants.replace("acme", oldId, file, TIMEOUT), FlotillaException.InvalidRequest.class);
+        assertRefused(tenants.restore("acme", file, TIMEOUT), FlotillaException.InvalidRequest.class);
+        assertThat(hosts.words("acme")).containsExactly("a", "c");
+        hosts.until(() -> hosts.storedGroups().equals(List.of(newId)));
+    }
+
+    @Test
+    void fileOfManyChunksIsCopiedThroughOneServer() {
+        start(5, 1);
+        for (int i = 0; i < 3; i++) {
+            hosts.await(tenants.propose("acme", word(String.valueOf(i).repeat(500_000)), TIMEOUT));
+        }
+        ClientProcess process = hosts.newClient();
+        List.of("h2", "h3", "h4", "h5").forEach(host -> process.network().setCut(host, true));
+        NamedGroups far = NamedGroups.of(process.client());
+
+        hosts.await(far.export("acme", file, TIMEOUT));
+        hosts.await(far.restore("copy", file, TIMEOUT));
+        hosts.await(far.export("copy", directory.resolve("copy"), TIMEOUT));
+
+        assertThat(Tenant.State.ofExport(directory.resolve("copy")).words())
+                .hasSize(5)
+                .isEqualTo(Tenant.State.ofExport(file).words());
+    }
+
+    @Test
+    void wrongFilesChangeNothing() throws IOException {
+        start(3, 3);
+        long copyId = hosts.await(tenants.restore("copy", file, TIMEOUT));
+        byte[] bytes = Files.readAllBytes(file);
+        bytes[bytes.length - 20] ^= 1;
+        Path damaged = Files.write(directory.resolve("damaged"), bytes);
+
+        assertThat(assertRefused(tenants.replace("copy", copyId, file, TIMEOUT), FlotillaException.BadSnapshot.class))
+                .hasMessageContaining("an export of \"acme\", not of \"copy\"");
+        assertRefused(tenants.replace("acme", oldId, damaged, TIMEOUT), FlotillaException.BadSnapshot.class);
+        assertRefused(tenants.restore("new", directory.resolve("none"), TIMEOUT), FlotillaException.BadSnapshot.class);
+        assertRefused(tenants.export("acme", directory.resolve("no/file"), TIMEOUT), FlotillaException.SnapshotFailed.class);
+        assertRefused(tenants.export("none", file, TIMEOUT), FlotillaException.UnknownGroup.class);
+
+        assertThat(hosts.words("acme")).containsExactly("a", "b");
+        assertThat(hosts.storedGroups()).containsExactlyInAnyOrder(oldId, copyId);
+    }
+
+    @Test
+    void failedExportLeavesTheEarlierFile() {
+        start(3, 3);
+        hosts.stage.crash("h2");
+        hosts.stage.crash("h3");
+
+        assertRefused(tenants.export("acme", file, SHORT), FlotillaException.DeadlineExceeded.class);
+
+        assertThat(Tenant.State.ofExport(file).words()).containsExactly("a");
+        assertThat(directory.toFile().list()).containsExactly("acme");
+    }
+
+    @Test
+    void oldGroupServesUntilTheNewOneHasAllCopiesWithoutItsCaller() {
+        start(3, 3);
+        hosts.stage.crash("h3");
+        hosts.stage.runFor(5_000);
+        ClientProcess caller = hosts.newClient();
+
+        FlotillaException timeout = hosts.failure(NamedGroups.of(caller.client()).replace("acme", oldId, file, SHORT));
+        caller.kill();
+        assertThat(timeout.outcome()).isEqualTo(Outcome.UNKNOWN);
+        hosts.until(() -> hosts.statuses().contains("cannot finish the restore"));
+        assertThat(hosts.statuses()).doesNotContain("acme");
+        assertThat(hosts.words("acme")).containsExactly("a", "b");
+        assertThat(hosts.await(hosts.host(1).groups().list(TIMEOUT)).values())
+                .containsExactlyInAnyOrder(GroupState.ACTIVE, GroupState.CREATING);
+        hosts.start(3);
+
+        hosts.until(() -> !hosts.storedGroups().contains(oldId));
+        assertThat(hosts.words("acme")).containsExactly("a");
+    }
+
+    @Test
+    void repeatedCallJoinsTheRestoreAndAnotherFileIsRefused() {
+        start(3, 3);
+        Path later = directory.resolve("later");
+        hosts.await(tenants.export("acme", later, TIMEOUT));
+        hosts.stage.crash("h3");
+        hosts.failure(tenants.restore("copy", file, Duration.ofSeconds(15)));
+
+        assertRefused(tenants.restore("copy", later, TIMEOUT), FlotillaException.InvalidRequest.class);
+        CompletableFuture<Long> again = tenants.restore("copy", file, TIMEOUT);
+        CompletableFuture<Long> created = tenants.create("copy", TIMEOUT);
+        hosts.stage.runFor(2_000);
+        hosts.start(3);
+
+        assertThat(hosts.await(created)).isEqualTo(hosts.await(again));
+        assertThat(hosts.words("copy")).containsExactly("a");
+    }
+
+    @Test
+    void restoreWithoutProgressOrWithoutItsNameIsAborted() {
+        start(3, 3);
+        hosts.stage.crash("h3");
+        hosts.stage.runFor(5_000);
+        CompletableFuture<Long> replaced = tenants.replace("acme", oldId, file, Duration.ofMinutes(15));
+        CompletableFuture<Long> restored = tenants.restore("copy", file, Duration.ofMinutes(15));
+        hosts.stage.runFor(10_000);
+
+        hosts.await(tenants.destroy("copy", TIMEOUT));
+        hosts.failure(restored);
+        hosts.stage.runFor(580_000);
+        assertThat(replaced).isNotDone();
+
+        assertRefused(replaced, FlotillaException.Unavailable.class);
+        hosts.until(() -> hosts.storedGroups().equals(List.of(oldId)));
+        assertThat(hosts.words("acme")).containsExactly("a", "b");
+    }
+
+    @Test
+    void groupWithoutAQuorumIsReplacedByForce() {
+        start(5, 1);
+        hosts.stage.crash(hosts.hostsOf(oldId).get(0));
+        hosts.stage.runFor(5_000);
+
+        CompletableFuture<Long> replaced = tenants.replace("acme", oldId, file, Duration.ofMinutes(2));
+        hosts.until(() -> hosts.statuses().contains("cannot destroy the named group " + oldId));
+        hosts.await(tenants.forceDestroy("acme", oldId, TIMEOUT));
+
+        assertThat(hosts.await(replaced)).isNotEqualTo(oldId);
+        assertThat(hosts.words("acme")).containsExactly("a");
+    }
+
+    @Test
+    void importUnderAnotherIdTakesNoName() {
+        start(3, 3);
+
+        hosts.host(1).groups().importSnapshot(GroupConfig.founding(7, 1, Map.of(1L, "h1")), file, Tenant.FACTORY);
+
+        assertThat(hosts.host(1).info(7).membership().features().name()).isEmpty();
+    }
+
+    @Test
+    void namesThatARepairHasLostReturnOnceAllHostsHaveReported() {
+        hosts = new NamedHosts(5, 3);
+        tenants = hosts.tenants;
+        hosts.await(hosts.host(1).groups().create(1, TIMEOUT));
+        hosts.await(hosts.host(1).groups().stopReplica(Placement.METADATA_GROUP));
+        long groupId = hosts.create("acme", "a");
+
+        hosts.catalog.repair("h1");
+        List.of(1, 2, 3, 4).forEach(hosts::start);
+        NamedGroups fresh = NamedGroups.of(hosts.host(2));
+
+        assertThat(hosts.failure(fresh.idOf("none", TIMEOUT))).isInstanceOf(FlotillaException.DeadlineExceeded.class);
+        assertThat(hosts.failure(fresh.create("acme", SHORT))).isInstanceOf(FlotillaException.DeadlineExceeded.class);
+        assertThat(hosts.statuses()).contains("until hosts [h5] have reported");
+        hosts.start(5);
+        assertThat(hosts.await(fresh.create("acme", TIMEOUT))).isEqualTo(groupId);
+        assertThat(hosts.words("acme")).containsExactly("a");
+    }
+
+    @Test
+    void nameWithTwoGroupsAfterARepairLeadsToNoneUntilOneIsDestroyed() {
+        start(3, 3);
+        hosts.stage.crash("h3");
+        hosts.failure(tenants.replace("acme", oldId, file, Duration.ofSeconds(15)));
+
+        hosts.catalog.repair("h1");
+        List.of(1, 2, 3).forEach(hosts::start);
+        hosts.until(() -> hosts.statuses().contains("have the same name"));
+
+        assertThat(hosts.failure(tenants.idOf("acme", TIMEOUT))).hasMessageContaining("destroy all but one");
+        List<NamedGroups.Entry> both = hosts.await(tenants.list("", "", 1, TIMEOUT));
+        assertThat(both).hasSize(2);
+        both.stream()
+                .filter(entry -> entry.groupId() != oldId)
+                .forEach(entry -> hosts.await(tenants.destroy("acme", entry.groupId(), TIMEOUT)));
+        assertThat(hosts.await(tenants.idOf("acme", TIMEOUT))).isEqualTo(oldId);
+    }
+
+    private FlotillaException assertRefused(CompletableFuture<?> call, Class<? extends FlotillaException> type) {
+        FlotillaException failure = hosts.failure(call);
+        assertThat(failure).isInstanceOf(type);
+        assertThat(failure.outcome()).as(failure.getMessage()).isEqualTo(Outcome.NOT_APPLIED);
+        return failure;
+    }
+}

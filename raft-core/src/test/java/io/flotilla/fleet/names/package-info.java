@@ -1,0 +1,5 @@
+/** Groups by name. */
+@NullMarked
+package io.flotilla.fleet.names;
+
+import org.jspecify.annotations.NullMarked;
