@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Safety argument. A command gives a name a group only if the name has the group that the command expects, or none.
  * A restored group gets the name only in the command that records the old one as destroyed, so no two groups of a name
  * serve at once. A repair can lose such commands. So the first command of a new history closes the index, and drops the
- * groups that may not exist. It opens once all hosts have reported their groups. Until then no name changes, and none
+ * groups that may not exist. It opens once all hosts have reported. Until then no name changes, and none
  * leads to a group that is only reported. A name that then has several groups leads to none.
  */
 final class NameIndex {

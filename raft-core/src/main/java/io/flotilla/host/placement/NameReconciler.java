@@ -1,5 +1,6 @@
 package io.flotilla.host.placement;
 
+import io.flotilla.request.Futures;
 import io.flotilla.host.placement.NameIndex.Entry;
 import io.flotilla.host.placement.NameIndex.Phase;
 import java.util.ArrayList;
@@ -29,7 +30,9 @@ final class NameReconciler {
     /** By group. */
     private final Map<Long, CompletableFuture<?>> running = new TreeMap<>();
 
-    private long reportedHistory;
+    private CompletableFuture<?> opening = CompletableFuture.completedFuture(true);
+ private volatile List<String> openingProblem = List.of();
+ private long reportedHistory;
     private int turn;
 
     NameReconciler(NameRequests names, NameChanges changes, HostRegistration registration) {
@@ -95,7 +98,12 @@ final class NameReconciler {
                 })
                 .toList();
         if (missing.isEmpty()) {
-            var unused = names.registry().propose(RegistryState.OPEN_NAMES, history, new byte[0], names.timeout());
+            problems.addAll(openingProblem);
+            if (opening.isDone()) {
+                opening = names.open(history).whenComplete((done, cause) -> openingProblem = cause == null
+                        ? List.of()
+                        : List.of("placement cannot change names yet: " + Futures.toFlotillaException(cause).getMessage()));
+            }
         } else {
             problems.add("placement cannot change names until hosts " + missing + " have reported their groups after"
                     + " the repair of the metadata group; start them, or remove those that are lost");

@@ -121,6 +121,32 @@ record NameRequests(PlacementContext host, HostPlacement placement, RegistryRequ
                                 .thenApply(done -> true));
     }
 
+    /**
+     * Opens the index, once all hosts have reported. A group may have moved meanwhile from a late host to an early one,
+     * so that only its id is known, from its tombstone. Its own membership then tells its name.
+     */
+    CompletableFuture<?> open(long history) {
+        return registry.ask(RegistryState::unnamedCandidates, timeout())
+                .thenCompose(groupIds -> CompletableFuture.allOf(
+                        groupIds.stream().map(this::recordOwnName).toArray(CompletableFuture<?>[]::new)))
+                .thenCompose(done -> registry.propose(RegistryState.OPEN_NAMES, history, new byte[0], timeout()));
+    }
+
+    private CompletableFuture<Boolean> recordOwnName(long groupId) {
+        return host.calls()
+                .membershipOnLeader(groupId, timeout())
+                .handle((entry, cause) -> {
+                    if (cause != null) {
+                        throw Deadline.notYet("group " + groupId + " may have one, and has no quorum; start its hosts,"
+                                + " or destroy it by force");
+                    }
+                    return new NamedGroups.Entry(entry.membership().features().name(), groupId);
+                })
+                .thenCompose(group -> group.name().isEmpty()
+                        ? CompletableFuture.completedFuture(false)
+                        : record(List.of(group)).thenApply(done -> true));
+    }
+
     /** Release 0.12 cannot read the membership that comes first, so it never applies a command for names. */
     private CompletableFuture<?> record(List<NamedGroups.Entry> groups) {
         byte[] body = NameServices.ENTRY.repeated().encoder().apply(groups);

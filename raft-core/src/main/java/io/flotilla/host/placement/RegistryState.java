@@ -188,6 +188,14 @@ final class RegistryState {
         return true;
     }
 
+    /** The active groups without a known name whose ids are those of named groups. */
+    List<Long> unnamedCandidates() {
+        return groups.subMap(NameServices.FIRST_ID, 2 * NameServices.FIRST_ID).values().stream()
+                .filter(record -> record.state() == GroupState.ACTIVE && names.get(record.groupId()) == null)
+                .map(RegistryRecord::groupId)
+                .toList();
+    }
+
     boolean isCreated(long groupId) {
         return !get(groupId).isUnfinished();
     }
