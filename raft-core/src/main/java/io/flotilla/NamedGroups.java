@@ -45,6 +45,11 @@ public interface NamedGroups {
                 + caller.getClass().getName());
     }
 
+    /** Whether an id is in the range of named groups. A group that was created by its id may have one too. */
+    static boolean isInRange(long groupId) {
+        return groupId >>> 52 == 1;
+    }
+
     /** Gives the name an empty group, unless it has one, and returns the group's id once it has a leader. */
     CompletableFuture<Long> create(String name, Duration timeout);
 

@@ -209,10 +209,10 @@ final class StatusCommands {
             ClusterAdmin admin = ClusterAdmin.of(client);
             List<GroupStatus> groups = admin.groups(timeout());
             Table table = new Table("GROUP", "LEADER", "TERM", "COMMIT", "LAG", "REPLICAS");
-            Map<Long, GroupStatus> rows = new LinkedHashMap<>();
+ Map<Long, GroupStatus> rows = new LinkedHashMap<>();
             groups.forEach(group -> rows.put(group.id(), group));
-            Map<Long, String> names = new TreeMap<>();
-            for (ClusterStatus.SystemGroup each : json
+            Map<Long, String> names = json ? new TreeMap<>() : labelsOfNamed(admin, groups);
+ for (ClusterStatus.SystemGroup each : json
                     ? List.<ClusterStatus.SystemGroup>of()
                     : admin.status(timeout()).systemGroups()) {
                 rows.remove(each.group().id()); // the system groups come last
@@ -233,6 +233,17 @@ final class StatusCommands {
             }
             print(groups, table);
             return groups.stream().anyMatch(group -> group.leader().isEmpty()) ? Flotilla.PROBLEM : 0;
+        }
+
+        /** Only an administrator sees names, and the groups matter most when the metadata group is down. */
+        private Map<Long, String> labelsOfNamed(ClusterAdmin admin, List<GroupStatus> groups) {
+            Map<Long, String> labels = new TreeMap<>();
+            try {
+                admin.names(groups, shortTimeout()).forEach((id, name) -> labels.put(id, id + " " + name));
+            } catch (FlotillaException.PermissionDenied | FlotillaException.DeadlineExceeded e) {
+                progress("Names are not shown: " + e.getMessage());
+            }
+            return labels;
         }
 
         private static String describe(GroupStatus.Replica replica) {

@@ -1,5 +1,6 @@
 package io.flotilla.server;
 
+import io.flotilla.NamedGroups;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupState;
 import io.flotilla.NodeHost;
@@ -224,6 +225,8 @@ final class AdminServer {
     private AdminCall.BackupPlan planBackup(List<String> tokens, Duration timeout) {
         SortedMap<Long, GroupState> groups = Await.get(host.groups().listAll(timeout));
         groups.remove(ReservedGroups.SERVERS);
+        // No name leads to such a group yet. If one does before the backup ends, the backup follows that name.
+        groups.entrySet().removeIf(each -> each.getValue() == GroupState.CREATING && NamedGroups.isInRange(each.getKey()));
         if (groups.containsValue(GroupState.FAILED)) {
             LostGroups.requireNoFailedData(
                     groups,

@@ -1,5 +1,6 @@
 package io.flotilla.server;
 
+import io.flotilla.NamedGroups;
 import static io.flotilla.server.AdminCaller.change;
 import static io.flotilla.server.AdminCaller.retry;
 import static io.flotilla.server.AdminCaller.watch;
@@ -49,6 +50,7 @@ public final class ClusterAdmin {
     private static final int PAGE = 20_000;
 
     private final AdminCaller caller;
+ private final GroupNames names;
 
     /**
      * The result of {@link #resume} on one server.
@@ -60,6 +62,7 @@ public final class ClusterAdmin {
 
     private ClusterAdmin(ClusterClient client) {
         this.caller = new AdminCaller(client);
+ this.names = new GroupNames(NamedGroups.of(client));
     }
 
     /** The caller still owns {@code client}. */
@@ -363,9 +366,18 @@ public final class ClusterAdmin {
      * @param allowsPerGroup whether to return a backup whose shards are not one point in time
      */
     public Backup backup(Path directory, Duration timeout, boolean allowsPerGroup, Consumer<String> progress) {
-        return new BackupWriter(
-                        caller, directory, Deadline.after(timeout), progress, () -> groups(Duration.ofMinutes(1)))
+        return new BackupWriter(caller, names, directory, Deadline.after(timeout), progress, () -> groups(Duration.ofMinutes(1)))
                 .run(allowsPerGroup);
+    }
+
+    /**
+     * Returns the name of each {@linkplain NamedGroups named group} by its id. It needs the administrator's role, unless
+     * none of these groups can have a name.
+     *
+     * @param timeout for each page of 1,000 names
+     */
+    public SortedMap<Long, String> names(List<GroupStatus> groups, Duration timeout) {
+        return names.byId(groups.stream().map(GroupStatus::id).toList(), timeout);
     }
 
     private List<GroupStatus> page(long firstId, int limit, Deadline deadline) {

@@ -74,8 +74,7 @@ final class ExportCall {
                 return snapshot;
             }
             endTransfer();
-            FlotillaException failure = Futures.toFlotillaException(cause);
-            throw failure instanceof FlotillaException.GroupDestroyed ? Deadline.notYet("its group has ended") : failure;
+            throw Futures.toFlotillaException(cause);
         });
     }
 

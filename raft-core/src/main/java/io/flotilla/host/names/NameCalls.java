@@ -47,6 +47,9 @@ public record NameCalls(RequestPort requests, Server server, LongSupplier random
     }
 
     private static FlotillaException withRemedy(FlotillaException failure) {
+        if (failure instanceof FlotillaException.GroupDestroyed) {
+            return Deadline.notYet("the name's group has ended during the call");
+        }
         return failure instanceof FlotillaException.Unsupported
                 ? new FlotillaException.Unsupported("named groups need placement, and release 0.13 or later on all"
                         + " servers (" + failure.getMessage() + ")")

@@ -24,7 +24,7 @@ public final class NameRules {
     }
 
     public static void requireId(long groupId) {
-        if (groupId < NameServices.FIRST_ID || groupId >= 2 * NameServices.FIRST_ID) {
+        if (!NamedGroups.isInRange(groupId)) {
             throw new FlotillaException.InvalidRequest(
                     groupId + " is not the id of a named group; take it from create, list or idOf");
         }

@@ -1,0 +1,151 @@
+package io.flotilla.cli;
+
+import io.flotilla.ClusterClient;
+import io.flotilla.FlotillaException;
+import io.flotilla.NamedGroups;
+import io.flotilla.SnapshotInfo;
+import io.flotilla.server.ClusterAdmin;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The commands for named groups. */
+final class NameCommands {
+    private NameCommands() {}
+
+    private static <T extends @Nullable Object> T await(CompletableFuture<T> call) {
+        try {
+            return call.join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof FlotillaException failure ? failure : e;
+        }
+    }
+
+    private abstract static class OfName extends ClusterAction {
+        @Parameters(index = "0", paramLabel = "NAME")
+        String group = "";
+
+        @Override
+        boolean changesCluster() {
+            return true;
+        }
+
+        final int printGroup(String what, long groupId) {
+            print(new NamedGroups.Entry(group, groupId), "\"" + group + "\" " + what + " group " + groupId + ".");
+            return 0;
+        }
+    }
+
+    @Command(name = "names", description = "List the named groups.")
+    static final class ListNames extends ClusterAction {
+        @Parameters(arity = "0..1", paramLabel = "PREFIX")
+        String prefix = "";
+
+        @Override
+        int run(ClusterClient client) {
+            List<NamedGroups.Entry> all = new ArrayList<>();
+            List<NamedGroups.Entry> page;
+            do {
+                String after = all.isEmpty() ? "" : all.get(all.size() - 1).name();
+                page = await(NamedGroups.of(client).list(prefix, after, NamedGroups.MAX_PAGE, timeout()));
+                all.addAll(page);
+            } while (page.size() >= NamedGroups.MAX_PAGE);
+            Table table = new Table("GROUP", "NAME");
+            all.forEach(entry -> table.row(entry.groupId(), entry.name()));
+            print(all, table);
+            return 0;
+        }
+    }
+
+    @Command(name = "create-group", description = "Give a name an empty group, unless it has one.")
+    static final class Create extends OfName {
+        @Override
+        int run(ClusterClient client) {
+            return printGroup("has", await(NamedGroups.of(client).create(group, timeout())));
+        }
+    }
+
+    @Command(name = "destroy-group", description = "Destroy the group of a name, with its data.")
+    static final class Destroy extends OfName {
+        @Option(names = "--id", paramLabel = "ID", description = "Destroy only this group of the name.")
+        @Nullable
+        Long id;
+
+        @Option(names = "--without-quorum", description = "Do not wait for the group, because it has lost its quorum.")
+        boolean withoutQuorum;
+
+        @Option(names = "--force", description = "Go ahead. Without it, only the risk is shown.")
+        boolean force;
+
+        @Override
+        int run(ClusterClient client) {
+            NamedGroups names = NamedGroups.of(client);
+            long groupId = id != null ? id : await(names.idOf(group, timeout()));
+            if (!force) {
+                return refuse(groupId, "all data of \"" + group + "\" in group " + groupId + " would be lost");
+            }
+            await(withoutQuorum ? names.forceDestroy(group, groupId, timeout()) : names.destroy(group, groupId, timeout()));
+            return printGroup("no longer has", groupId);
+        }
+    }
+
+    @Command(name = "export-group", description = "Save the group of a name in a new file, while it runs.")
+    static final class Export extends OfName {
+        @Parameters(index = "1", paramLabel = "FILE")
+        Path file = Path.of("");
+
+        @Option(names = "--force", description = "Replace the file if it exists.")
+        boolean force;
+
+        @Override
+        boolean changesCluster() {
+            return false;
+        }
+
+        @Override
+        int run(ClusterClient client) {
+            if (Files.exists(file) && !force) {
+                return refuse(file.toString(), file + " exists, and would be replaced");
+            }
+            SnapshotInfo saved = await(NamedGroups.of(client).export(group, file, longTimeout(ClusterAdmin.of(client))));
+            print(
+                    Map.of("name", group, "groupId", saved.groupId(), "index", saved.index(), "bytes", saved.bytes()),
+                    "Wrote " + size(saved.bytes()) + " of \"" + group + "\" to " + file + ".");
+            return 0;
+        }
+    }
+
+    @Command(name = "restore-group", description = "Give a name a group with the state of an export, or of a backup's file.")
+    static final class Import extends OfName {
+        @Parameters(index = "1", paramLabel = "FILE")
+        Path file = Path.of("");
+
+        @Option(names = "--replace", paramLabel = "ID", description = "Replace this group of the name. Otherwise the name must be free.")
+        @Nullable
+        Long replaced;
+
+        @Option(names = "--force", description = "Go ahead with --replace. Without it, only the risk is shown.")
+        boolean force;
+
+        @Override
+        int run(ClusterClient client) {
+            if (replaced != null && !force) {
+                return refuse(replaced, "the writes to \"" + group + "\" since " + file + " was saved would be lost");
+            }
+            NamedGroups names = NamedGroups.of(client);
+            Duration timeout = longTimeout(ClusterAdmin.of(client));
+            return printGroup(
+                    "has the restored",
+                    await(replaced == null ? names.restore(group, file, timeout) : names.replace(group, replaced, file, timeout)));
+        }
+    }
+}
