@@ -20,7 +20,7 @@
     <module>counters</module>
     <module>orders</module>
     <module>ledger</module>
-    <module>jobs</module>
+    <module>tenants</module>
     <module>documents</module>
     <module>kv/client</module>
     <module>kv</module>

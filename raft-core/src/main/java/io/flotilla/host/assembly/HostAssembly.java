@@ -164,7 +164,7 @@ public final class HostAssembly {
             this.names = new CallerNames(
                     new NameCalls(requests, (service, request, timeout) -> hostCalls.call(config.hostId(), service, request, timeout), calls::nextToken),
                     new TaskLoop("named-files", clock, engine.threads()::startAgent),
- sessions::propose,
+ sessions::proposeInOrder,
  (groupId, query, timeout) -> HostReads.asBytes(calls.read(groupId, query, ReadRequest.READ_INDEX, timeout)));
  this.condition = new ConditionReporter(engine, replicas);
             this.stateDisks = new StateDiskWatch(engine, lifecycle.directories, replicas);

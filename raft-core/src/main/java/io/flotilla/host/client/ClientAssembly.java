@@ -95,7 +95,7 @@ public final class ClientAssembly {
         this.names = new CallerNames(
                 new NameCalls(requests, (service, request, timeout) -> call("", service, request, timeout), this::nextToken),
                 new TaskLoop("named-files", clock, agent -> threads.start(agent, this::onFailure)),
- sessions::propose,
+ sessions::proposeInOrder,
  (groupId, query, timeout) -> query(groupId, query, false, timeout));
  }
 

@@ -4,18 +4,22 @@
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
   <parent><groupId>io.flotilla</groupId><artifactId>flotilla-examples</artifactId><version>0.13.0</version></parent>
-  <artifactId>flotilla-example-jobs</artifactId>
-  <name>Flotilla example: jobs</name>
+  <artifactId>flotilla-example-tenants</artifactId>
+  <name>Flotilla example: tenants</name>
 
   <dependencies>
-    <!-- Only the demo uses it, to start and call host processes. -->
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-server</artifactId><version>${project.version}</version></dependency>
+    <!-- The database of each tenant. The library does not depend on SQLite. -->
+    <dependency><groupId>org.xerial</groupId><artifactId>sqlite-jdbc</artifactId><version>3.54.1.0</version></dependency>
+    <!-- Only the demo uses it, to start server processes. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-infrastructure</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-core</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-statemachine</artifactId><type>test-jar</type><scope>test</scope></dependency>
   </dependencies>
 
   <build>
     <plugins>
-      <!-- Copies the jars for the class path of jobs.sh. -->
+      <!-- Copies the jars for the class path of tenants.sh. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>

@@ -1,5 +1,0 @@
-/** Tests of the audit. */
-@NullMarked
-package io.flotilla.example.jobs.demo;
-
-import org.jspecify.annotations.NullMarked;

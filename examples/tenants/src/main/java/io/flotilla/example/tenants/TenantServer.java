@@ -1,0 +1,17 @@
+package io.flotilla.example.tenants;
+
+import io.flotilla.server.ClusterServer;
+import io.flotilla.server.ServerSettings;
+import java.nio.file.Path;
+
+/** One server of the service. The argument is its settings file. */
+public final class TenantServer {
+    private TenantServer() {}
+
+    public static void main(String[] args) throws InterruptedException {
+        var settings = ServerSettings.load(Path.of(args[0]), "TENANTS_");
+        try (var server = ClusterServer.builder(settings, NotesDatabase.factory(settings.stateDirectory())).start()) {
+            server.awaitShutdown();
+        }
+    }
+}
