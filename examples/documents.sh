@@ -16,7 +16,7 @@ elif [ "${1:-}" = --sharded ] && [ $# = 1 ]; then
 elif [ "${1:-}" = --serve ] && [ $# = 2 ]; then
   main=documents.DocumentsServer
 elif [ $# -gt 0 ] && [ "$*" != --shared ]; then
-  echo "usage: examples/documents.sh [--shared | --sharded | --serve FILE | --benchmark [join] [files] [puts] [groups] [backup] [shards] [resize] [space] [limit]]" >&2
+  echo "usage: examples/documents.sh [--shared | --sharded | --serve FILE | --benchmark [join] [files] [puts] [groups] [backup] [shards] [resize] [space] [limit] [names]]" >&2
   exit 2
 fi
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"

@@ -3,8 +3,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.flotilla.ClusterClient;
 import io.flotilla.config.ClientConfig;
 import io.flotilla.rocksdb.ReadView;
+import io.flotilla.rocksdb.RocksDbStateMachine;
 import io.flotilla.rocksdb.RocksDbStores;
 import io.flotilla.rocksdb.WriteView;
+import io.flotilla.server.ClusterServer;
 import io.flotilla.server.ServerSettings;
 import io.flotilla.shards.EventSink;
 import io.flotilla.shards.MatchPage;
@@ -14,6 +16,7 @@ import io.flotilla.shards.PartitionMachine;
 import io.flotilla.shards.ShardServer;
 import io.flotilla.shards.ShardService;
 import io.flotilla.shards.Shards;
+import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
 import io.flotilla.transport.NettyTransport;
 import io.flotilla.transport.NettyTransportConfig;
@@ -32,7 +35,8 @@ import java.util.stream.IntStream;
 
 /**
  * The service and the client of upgrade.sh. Each order has its own key, with a request id, an index term, a timer, a
- * message to the stock and two events. The arguments are {@code serve SETTINGS}, {@code load} or {@code audit}.
+ * message to the stock and two events. The arguments are {@code serve SETTINGS}, {@code serve-plain
+ * SETTINGS}, {@code load} or {@code audit}.
  */
 public final class Upgrade implements PartitionMachine {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -87,6 +91,9 @@ public final class Upgrade implements PartitionMachine {
         if (args[0].equals("serve")) {
             serve(ServerSettings.load(Path.of(args[1]), "UPGRADE_"));
             return;
+        } else if (args[0].equals("serve-plain")) {
+            servePlain(ServerSettings.load(Path.of(args[1]), "UPGRADE_"));
+            return;
         }
         var config = ClientConfig.builder(
                 System.getenv("FLOTILLA_DEPLOYMENT"),
@@ -112,6 +119,27 @@ public final class Upgrade implements PartitionMachine {
             try (var server = ShardServer.builder(settings, service.build()).start()) {
                 server.awaitShutdown();
             }
+        }
+    }
+
+    /** Serves groups that stay empty. */
+    private static void servePlain(ServerSettings settings) throws InterruptedException {
+        try (var stores = new RocksDbStores(settings.stateDirectory(), 64 << 20);
+                var server = ClusterServer.builder(settings, stores.factory((group, replica) -> new Empty()))
+                        .start()) {
+            server.awaitShutdown();
+        }
+    }
+
+    private static final class Empty implements RocksDbStateMachine {
+        @Override
+        public Result update(Command command, WriteView rows) {
+            return Result.NONE;
+        }
+
+        @Override
+        public Object lookup(Object query, ReadView rows) {
+            return null;
         }
     }
 

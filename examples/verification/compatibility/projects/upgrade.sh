@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # upgrade.sh COMMIT: builds that release, and upgrades three of its servers to this checkout, as the manual says.
 # A client of that release places orders throughout, and no call may fail. The run includes a full rollback, resizes before
-# and after the last upgrade, a kill and a restore. The servers listen on 127.0.0.1, from the port PORT (27700).
+# and after the last upgrade, a kill, a restore and names. The servers listen on 127.0.0.1, from the port PORT (27700).
 # Data and logs are kept in examples/verification/compatibility/target/upgrade until the next run.
 set -euo pipefail
 [ $# = 1 ] || { sed -n '2,5s/^# //p' "${BASH_SOURCE[0]}" >&2; exit 2; }
@@ -44,7 +44,7 @@ configure() {
 
 # Arguments: the server, and the directory of its jars.
 start() {
-  "${jvm[@]}" -cp "classes:$2/*" Upgrade serve "$1.conf" >>"$1.log" 2>&1 &
+  "${jvm[@]}" -cp "classes:$2/*" Upgrade "${mode:-serve}" "$1.conf" >>"$1.log" 2>&1 &
   pids[$1]=$!
 }
 
@@ -98,5 +98,29 @@ for id in a b c; do flotilla restore backup --settings $id.conf; done
 for id in a b c; do start $id "$new"; done
 flotilla status --wait
 audit
+for id in a b c; do stop $id TERM; done
+
+# The first name waits for the last upgrade. Afterwards, a server cannot return, and its attempt does no harm.
+mode=serve-plain
+configure named
+start a "$new"
+start b "$new"
+start c "$old"
+flotilla status --wait
+if flotilla create-group acme --timeout=5s; then exit 1; fi
+deploy c "$new"
+flotilla create-group acme
+stop c TERM
+start c "$old"
+flotilla create-group other
+until grep -q 'cannot read the named groups\|version must be' c.log; do
+  kill -0 "${pids[c]}"
+  sleep 1
+done
+stop c KILL || true
+start c "$new"
+flotilla status --wait
+flotilla check
+[ "$(flotilla names | grep -c 'acme\|other')" = 2 ]
 for id in a b c; do stop $id TERM; done
 echo "the upgrade from $1 has passed"

@@ -87,6 +87,29 @@ class ToolTest {
         }
     }
 
+        @Test
+    @Tag("slow")
+    void namedGroupsLoseDataOnlyWithForce() {
+        try (TestCluster cluster = new TestCluster(root, "orders").startReady("a")) {
+            environment.putAll(Map.of("FLOTILLA_DEPLOYMENT", "orders", "FLOTILLA_SEEDS", cluster.address("a")));
+            String file = root.resolve("acme.snapshot").toString();
+            long id = JsonParser.parseString(run(0, "create-group", "acme", "--json")).getAsJsonObject().get("groupId").getAsLong();
+            cluster.write(id);
+            run(0, "export-group", "acme", file);
+            assertThat(run(3, "export-group", "acme", file)).contains("exists");
+            assertThat(run(2, "restore-group", "acme", file)).contains("acme");
+            assertThat(run(3, "restore-group", "acme", file, "--replace=" + id)).contains("would be lost");
+            assertThat(run(3, "destroy-group", "acme")).contains("would be lost");
+            assertThat(cluster.count(id)).isEqualTo(1);
+
+            run(0, "restore-group", "copy", file);
+            run(0, "restore-group", "acme", file, "--replace=" + id, "--force");
+            assertThat(run(0, "groups")).contains("acme", "copy").doesNotContain(id + " acme");
+            run(0, "destroy-group", "acme", "--force");
+            assertThat(run(0, "names")).contains("copy").doesNotContain("acme");
+        }
+    }
+
     @Test
     @Tag("slow")
     void rolesApplyOverTls() throws IOException {
@@ -110,6 +133,8 @@ class ToolTest {
             useCertificate(pki, "web");
             assertThat(run(0, "status", "--wait")).contains("4 groups of 1 replica,", "No problems.");
             assertThat(run(5, "backup", root + "/backup")).contains("web needs the role admin");
+            assertThat(run(5, "names")).contains("web needs the role admin");
+            assertThat(run(5, "create-group", "acme")).contains("web needs the role admin");
             useCertificate(pki, "ops");
             assertThat(run(0, "backup", root + "/backup")).contains("4 groups");
             assertThat(run(2, "remove", "a", "--force")).contains("is the last one");

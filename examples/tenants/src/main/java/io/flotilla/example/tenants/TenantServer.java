@@ -10,7 +10,8 @@ public final class TenantServer {
 
     public static void main(String[] args) throws InterruptedException {
         var settings = ServerSettings.load(Path.of(args[0]), "TENANTS_");
-        try (var server = ClusterServer.builder(settings, NotesDatabase.factory(settings.stateDirectory())).start()) {
+        var factory = NotesDatabase.factory(settings.stateDirectory());
+        try (var server = ClusterServer.builder(settings, factory).start()) {
             server.awaitShutdown();
         }
     }

@@ -10,7 +10,7 @@ import org.agrona.IoUtil;
 /** Runs the workloads of the manual, each on new host processes with a heap of 256 MB. */
 public final class DocumentsBenchmark {
     private static final List<String> WORKLOADS =
-            List.of("join", "files", "puts", "groups", "backup", "shards", "resize", "space", "limit");
+            List.of("join", "files", "puts", "groups", "backup", "shards", "resize", "space", "limit", "names");
     private static final List<String> THREE = List.of("h1", "h2", "h3");
     private static final long KEYS = 5_000_000;
     private static final long KEYS_PER_CALL = 250_000;
@@ -39,7 +39,8 @@ public final class DocumentsBenchmark {
                     case "resize" -> new ShardsRun().resize(directory);
                     case "space" -> MaintenanceRun.space(directory);
                     case "limit" -> MaintenanceRun.limit(directory);
-                    case "puts" -> puts(hosts, 1);
+                    case "names" -> NamesRun.measure(directory);
+ case "puts" -> puts(hosts, 1);
                     default -> puts(hosts, GROUPS);
                 };
                 System.out.println("{\"bench\":\"" + workload + "\"," + figures + "}");

@@ -1,0 +1,126 @@
+package io.flotilla.server;
+
+import static io.flotilla.server.TestCluster.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.ClusterClient;
+import io.flotilla.FlotillaException;
+import io.flotilla.NamedGroups;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Comparator;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Named groups on real servers. Each group counts its commands. */
+class NamedGroupsTest {
+    private final byte[] command = new byte[1];
+    private final byte[] query = new byte[0];
+    private final Duration timeout = TIMEOUT;
+    private final Path root;
+    private final Path file;
+
+    NamedGroupsTest(@TempDir Path root) {
+        this.root = root;
+        this.file = root.resolve("acme.snapshot");
+    }
+
+    @Test
+    @Tag("slow")
+    void callsOfTheManual() {
+        try (TestCluster cluster = new TestCluster(root, "tenants").startReady("a")) {
+            ClusterClient client = cluster.client();
+            NamedGroups tenants = NamedGroups.of(client);
+            long id = tenants.create("acme", timeout).join();
+            tenants.propose("acme", command, timeout).join(); // at most once
+            byte[] rows = tenants.query("acme", query, timeout).join();
+            tenants.export("acme", file, timeout).join();
+            tenants.restore("copy", file, timeout).join(); // the name must be free
+            tenants.replace("acme", id, file, timeout).join(); // the id is from create, list or idOf
+            tenants.destroy("acme", timeout).join();
+
+            assertThat(rows).endsWith((byte) 1);
+            assertThat(count(tenants, "copy")).isEqualTo(1);
+            assertThatThrownBy(() -> count(tenants, "acme")).hasCauseInstanceOf(FlotillaException.UnknownGroup.class);
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void backupDuringASwitchHasTheSuccessorAndItsRestoreKeepsTheNames() {
+        Path backup = root.resolve("backup");
+        Backup taken;
+        try (TestCluster old = new TestCluster(root, "old", "a", "b", "c")) {
+            AtomicBoolean isDue = new AtomicBoolean(true);
+            NamedGroups tenants = NamedGroups.of(old.startReady("a", "b", "c").client());
+            // More groups than a backup copies at once, so that the switch precedes the copy of the last.
+            List<String> names = IntStream.range(0, 20).mapToObj(number -> "t" + number).toList();
+            names.stream().map(name -> tenants.create(name, timeout)).toList().forEach(CompletableFuture::join);
+            NamedGroups.Entry last = tenants.list("", "", 100, timeout).join().stream()
+                    .max(Comparator.comparingLong(NamedGroups.Entry::groupId))
+                    .orElseThrow();
+            tenants.propose(last.name(), command, timeout).join();
+            tenants.export(last.name(), file, timeout).join();
+            tenants.propose(last.name(), command, timeout).join();
+
+            taken = old.admin().backup(backup, timeout, line -> {
+                if (isDue.getAndSet(false)) {
+                    tenants.replace(last.name(), last.groupId(), file, timeout).join();
+                }
+            });
+            long successor = tenants.idOf(last.name(), timeout).join();
+            assertThat(successor).isNotEqualTo(last.groupId());
+            assertThat(taken.groups()).filteredOn(group -> group.name() != null).hasSize(names.size());
+            assertThat(taken.groups()).filteredOn(group -> last.name().equals(group.name())).extracting(Backup.Group::id).containsExactly(successor);
+            tenants.restore("one", backup.resolve(Backup.fileOf(successor)), timeout).join();
+            assertThat(count(tenants, "one")).isEqualTo(1);
+        }
+        try (TestCluster restored = new TestCluster(root, "new", "p", "q", "r")) {
+            List.of("p", "q", "r").forEach(id -> StoppedServer.restore(restored.settings(id).build(), backup, line -> {}));
+            NamedGroups tenants = NamedGroups.of(restored.startReady("p", "q", "r").client());
+            List<NamedGroups.Entry> listed = tenants.list("", "", 100, timeout).join();
+            assertThat(listed)
+                    .containsExactlyInAnyOrderElementsOf(taken.groups().stream()
+                            .filter(group -> group.name() != null)
+                            .map(group -> new NamedGroups.Entry(Objects.requireNonNull(group.name()), group.id()))
+                            .toList());
+            assertThat(listed.stream().mapToLong(entry -> count(tenants, entry.name())).sum()).isEqualTo(1);
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void recoveryKeepsTheNames() {
+        try (TestCluster cluster = new TestCluster(root, "tenants", "a", "b", "c").startReady("a", "b", "c")) {
+            NamedGroups tenants = NamedGroups.of(cluster.client());
+            long id = tenants.create("acme", timeout).join();
+            tenants.propose("acme", command, timeout).join();
+            cluster.awaitReplicated();
+            cluster.stopAtOnce(List.of("a", "b", "c"));
+
+            cluster.recover(List.of("c"));
+            cluster.startReady("c");
+            assertThatThrownBy(() -> tenants.create("next", Duration.ofSeconds(3)).join()).hasMessageContaining("not every host has reported");
+            for (String lost : List.of("a", "b")) {
+                cluster.wipe(lost);
+                cluster.start(lost);
+            }
+            assertThat(tenants.create("acme", timeout).join()).isEqualTo(id);
+            assertThat(count(tenants, "acme")).isEqualTo(1);
+            tenants.create("next", timeout).join();
+            assertThat(count(tenants, "next")).isZero();
+        }
+    }
+
+    private long count(NamedGroups tenants, String name) {
+        return ByteBuffer.wrap(Objects.requireNonNull(tenants.query(name, query, timeout).join())).getLong();
+    }
+}
