@@ -49,8 +49,8 @@ public final class MembershipCodec {
     /** The version of groups that use optional features. Release 0.2 cannot read it. */
     public static final int FEATURES_VERSION = 3;
 
- /** The version of named groups, and of the metadata group that has them. Release 0.12 cannot read it. */
- public static final int NAMES_VERSION = 4;
+    /** The version of named groups, and of the metadata group that has them. Release 0.12 cannot read it. */
+    public static final int NAMES_VERSION = 4;
 
     /** The maximum number of replicas in a joint membership, counting both configurations. */
     private static final int MAX_REPLICAS = 2 * Limits.MAX_MEMBERS;
@@ -172,10 +172,10 @@ public final class MembershipCodec {
             }
             if (features.supports(GroupFeatures.APPLICATION_VERSIONS)) {
                 body.appendInt(features.applicationVersion());
- }
- if (features.supports(GroupFeatures.NAMES)) {
- body.appendString(features.name(), Limits.MAX_NAME_BYTES);
- }
+            }
+            if (features.supports(GroupFeatures.NAMES)) {
+                body.appendString(features.name(), Limits.MAX_NAME_BYTES);
+            }
         }
         body.appendLong(membership.highestReplicaId());
         body.appendByte(membership.members().size());
@@ -289,6 +289,7 @@ public final class MembershipCodec {
         boolean lz4 = (supported & GroupFeatures.COMPRESSION) != 0 && reader.readBoolean();
         int version = (supported & GroupFeatures.APPLICATION_VERSIONS) == 0 ? 0 : reader.readInt();
         String name = (supported & GroupFeatures.NAMES) == 0 ? "" : reader.readString(Limits.MAX_NAME_BYTES);
- return new GroupFeatures(supported, leaseMs, destroyed, lz4 ? Compression.LZ4 : Compression.NONE, version, name);
+        return new GroupFeatures(
+                supported, leaseMs, destroyed, lz4 ? Compression.LZ4 : Compression.NONE, version, name);
     }
 }

@@ -39,7 +39,7 @@ public final class SnapshotNames {
     public static boolean isOwnFile(SnapshotStorage storage, String name, LongPredicate knowsGroup) {
         Matcher parts = NAME.matcher(name);
         if (!parts.matches()) {
- return UPLOAD.matcher(name).matches();
+            return UPLOAD.matcher(name).matches();
         }
         try {
             long groupId = Long.parseLong(parts.group(1));

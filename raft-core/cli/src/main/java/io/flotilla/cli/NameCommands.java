@@ -93,7 +93,10 @@ final class NameCommands {
             if (!force) {
                 return refuse(groupId, "all data of \"" + group + "\" in group " + groupId + " would be lost");
             }
-            await(withoutQuorum ? names.forceDestroy(group, groupId, timeout()) : names.destroy(group, groupId, timeout()));
+            await(
+                    withoutQuorum
+                            ? names.forceDestroy(group, groupId, timeout())
+                            : names.destroy(group, groupId, timeout()));
             return printGroup("no longer has", groupId);
         }
     }
@@ -116,7 +119,8 @@ final class NameCommands {
             if (Files.exists(file) && !force) {
                 return refuse(file.toString(), file + " exists, and would be replaced");
             }
-            SnapshotInfo saved = await(NamedGroups.of(client).export(group, file, longTimeout(ClusterAdmin.of(client))));
+            SnapshotInfo saved =
+                    await(NamedGroups.of(client).export(group, file, longTimeout(ClusterAdmin.of(client))));
             print(
                     Map.of("name", group, "groupId", saved.groupId(), "index", saved.index(), "bytes", saved.bytes()),
                     "Wrote " + size(saved.bytes()) + " of \"" + group + "\" to " + file + ".");
@@ -124,12 +128,17 @@ final class NameCommands {
         }
     }
 
-    @Command(name = "restore-group", description = "Give a name a group with the state of an export, or of a backup's file.")
+    @Command(
+            name = "restore-group",
+            description = "Give a name a group with the state of an export, or of a backup's file.")
     static final class Import extends OfName {
         @Parameters(index = "1", paramLabel = "FILE")
         Path file = Path.of("");
 
-        @Option(names = "--replace", paramLabel = "ID", description = "Replace this group of the name. Otherwise the name must be free.")
+        @Option(
+                names = "--replace",
+                paramLabel = "ID",
+                description = "Replace this group of the name. Otherwise the name must be free.")
         @Nullable
         Long replaced;
 
@@ -145,7 +154,10 @@ final class NameCommands {
             Duration timeout = longTimeout(ClusterAdmin.of(client));
             return printGroup(
                     "has the restored",
-                    await(replaced == null ? names.restore(group, file, timeout) : names.replace(group, replaced, file, timeout)));
+                    await(
+                            replaced == null
+                                    ? names.restore(group, file, timeout)
+                                    : names.replace(group, replaced, file, timeout)));
         }
     }
 }

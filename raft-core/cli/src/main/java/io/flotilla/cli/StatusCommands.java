@@ -209,10 +209,10 @@ final class StatusCommands {
             ClusterAdmin admin = ClusterAdmin.of(client);
             List<GroupStatus> groups = admin.groups(timeout());
             Table table = new Table("GROUP", "LEADER", "TERM", "COMMIT", "LAG", "REPLICAS");
- Map<Long, GroupStatus> rows = new LinkedHashMap<>();
+            Map<Long, GroupStatus> rows = new LinkedHashMap<>();
             groups.forEach(group -> rows.put(group.id(), group));
             Map<Long, String> names = json ? new TreeMap<>() : labelsOfNamed(admin, groups);
- for (ClusterStatus.SystemGroup each : json
+            for (ClusterStatus.SystemGroup each : json
                     ? List.<ClusterStatus.SystemGroup>of()
                     : admin.status(timeout()).systemGroups()) {
                 rows.remove(each.group().id()); // the system groups come last

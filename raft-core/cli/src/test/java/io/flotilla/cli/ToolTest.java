@@ -87,13 +87,16 @@ class ToolTest {
         }
     }
 
-        @Test
+    @Test
     @Tag("slow")
     void namedGroupsLoseDataOnlyWithForce() {
         try (TestCluster cluster = new TestCluster(root, "orders").startReady("a")) {
             environment.putAll(Map.of("FLOTILLA_DEPLOYMENT", "orders", "FLOTILLA_SEEDS", cluster.address("a")));
             String file = root.resolve("acme.snapshot").toString();
-            long id = JsonParser.parseString(run(0, "create-group", "acme", "--json")).getAsJsonObject().get("groupId").getAsLong();
+            long id = JsonParser.parseString(run(0, "create-group", "acme", "--json"))
+                    .getAsJsonObject()
+                    .get("groupId")
+                    .getAsLong();
             cluster.write(id);
             run(0, "export-group", "acme", file);
             assertThat(run(3, "export-group", "acme", file)).contains("exists");

@@ -1,8 +1,8 @@
 package io.flotilla.server;
 
-import io.flotilla.NamedGroups;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupState;
+import io.flotilla.NamedGroups;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.server.AdminCall.Done;
@@ -226,7 +226,8 @@ final class AdminServer {
         SortedMap<Long, GroupState> groups = Await.get(host.groups().listAll(timeout));
         groups.remove(ReservedGroups.SERVERS);
         // No name leads to such a group yet. If one does before the backup ends, the backup follows that name.
-        groups.entrySet().removeIf(each -> each.getValue() == GroupState.CREATING && NamedGroups.isInRange(each.getKey()));
+        groups.entrySet()
+                .removeIf(each -> each.getValue() == GroupState.CREATING && NamedGroups.isInRange(each.getKey()));
         if (groups.containsValue(GroupState.FAILED)) {
             LostGroups.requireNoFailedData(
                     groups,

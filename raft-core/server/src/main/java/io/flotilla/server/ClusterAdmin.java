@@ -1,6 +1,5 @@
 package io.flotilla.server;
 
-import io.flotilla.NamedGroups;
 import static io.flotilla.server.AdminCaller.change;
 import static io.flotilla.server.AdminCaller.retry;
 import static io.flotilla.server.AdminCaller.watch;
@@ -9,6 +8,7 @@ import io.flotilla.ClusterClient;
 import io.flotilla.CommandFailure;
 import io.flotilla.ConsistencyReport;
 import io.flotilla.FlotillaException;
+import io.flotilla.NamedGroups;
 import io.flotilla.Outcome;
 import io.flotilla.server.AdminCall.Request;
 import io.flotilla.server.AdminCaller.Deadline;
@@ -50,7 +50,7 @@ public final class ClusterAdmin {
     private static final int PAGE = 20_000;
 
     private final AdminCaller caller;
- private final GroupNames names;
+    private final GroupNames names;
 
     /**
      * The result of {@link #resume} on one server.
@@ -62,7 +62,7 @@ public final class ClusterAdmin {
 
     private ClusterAdmin(ClusterClient client) {
         this.caller = new AdminCaller(client);
- this.names = new GroupNames(NamedGroups.of(client));
+        this.names = new GroupNames(NamedGroups.of(client));
     }
 
     /** The caller still owns {@code client}. */
@@ -366,7 +366,13 @@ public final class ClusterAdmin {
      * @param allowsPerGroup whether to return a backup whose shards are not one point in time
      */
     public Backup backup(Path directory, Duration timeout, boolean allowsPerGroup, Consumer<String> progress) {
-        return new BackupWriter(caller, names, directory, Deadline.after(timeout), progress, () -> groups(Duration.ofMinutes(1)))
+        return new BackupWriter(
+                        caller,
+                        names,
+                        directory,
+                        Deadline.after(timeout),
+                        progress,
+                        () -> groups(Duration.ofMinutes(1)))
                 .run(allowsPerGroup);
     }
 

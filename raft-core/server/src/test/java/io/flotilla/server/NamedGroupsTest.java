@@ -10,12 +10,12 @@ import io.flotilla.NamedGroups;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Comparator;
-import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
+import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,7 +62,8 @@ class NamedGroupsTest {
             AtomicBoolean isDue = new AtomicBoolean(true);
             NamedGroups tenants = NamedGroups.of(old.startReady("a", "b", "c").client());
             // More groups than a backup copies at once, so that the switch precedes the copy of the last.
-            List<String> names = IntStream.range(0, 20).mapToObj(number -> "t" + number).toList();
+            List<String> names =
+                    IntStream.range(0, 20).mapToObj(number -> "t" + number).toList();
             names.stream().map(name -> tenants.create(name, timeout)).toList().forEach(CompletableFuture::join);
             NamedGroups.Entry last = tenants.list("", "", 100, timeout).join().stream()
                     .max(Comparator.comparingLong(NamedGroups.Entry::groupId))
@@ -79,20 +80,29 @@ class NamedGroupsTest {
             long successor = tenants.idOf(last.name(), timeout).join();
             assertThat(successor).isNotEqualTo(last.groupId());
             assertThat(taken.groups()).filteredOn(group -> group.name() != null).hasSize(names.size());
-            assertThat(taken.groups()).filteredOn(group -> last.name().equals(group.name())).extracting(Backup.Group::id).containsExactly(successor);
-            tenants.restore("one", backup.resolve(Backup.fileOf(successor)), timeout).join();
+            assertThat(taken.groups())
+                    .filteredOn(group -> last.name().equals(group.name()))
+                    .extracting(Backup.Group::id)
+                    .containsExactly(successor);
+            tenants.restore("one", backup.resolve(Backup.fileOf(successor)), timeout)
+                    .join();
             assertThat(count(tenants, "one")).isEqualTo(1);
         }
         try (TestCluster restored = new TestCluster(root, "new", "p", "q", "r")) {
-            List.of("p", "q", "r").forEach(id -> StoppedServer.restore(restored.settings(id).build(), backup, line -> {}));
-            NamedGroups tenants = NamedGroups.of(restored.startReady("p", "q", "r").client());
+            List.of("p", "q", "r")
+                    .forEach(id -> StoppedServer.restore(restored.settings(id).build(), backup, line -> {}));
+            NamedGroups tenants =
+                    NamedGroups.of(restored.startReady("p", "q", "r").client());
             List<NamedGroups.Entry> listed = tenants.list("", "", 100, timeout).join();
             assertThat(listed)
                     .containsExactlyInAnyOrderElementsOf(taken.groups().stream()
                             .filter(group -> group.name() != null)
                             .map(group -> new NamedGroups.Entry(Objects.requireNonNull(group.name()), group.id()))
                             .toList());
-            assertThat(listed.stream().mapToLong(entry -> count(tenants, entry.name())).sum()).isEqualTo(1);
+            assertThat(listed.stream()
+                            .mapToLong(entry -> count(tenants, entry.name()))
+                            .sum())
+                    .isEqualTo(1);
         }
     }
 
@@ -108,7 +118,9 @@ class NamedGroupsTest {
 
             cluster.recover(List.of("c"));
             cluster.startReady("c");
-            assertThatThrownBy(() -> tenants.create("next", Duration.ofSeconds(3)).join()).hasMessageContaining("not every host has reported");
+            assertThatThrownBy(
+                            () -> tenants.create("next", Duration.ofSeconds(3)).join())
+                    .hasMessageContaining("not every host has reported");
             for (String lost : List.of("a", "b")) {
                 cluster.wipe(lost);
                 cluster.start(lost);
@@ -121,6 +133,8 @@ class NamedGroupsTest {
     }
 
     private long count(NamedGroups tenants, String name) {
-        return ByteBuffer.wrap(Objects.requireNonNull(tenants.query(name, query, timeout).join())).getLong();
+        return ByteBuffer.wrap(Objects.requireNonNull(
+                        tenants.query(name, query, timeout).join()))
+                .getLong();
     }
 }

@@ -1,9 +1,9 @@
 package io.flotilla.engine.identity;
 
-import io.flotilla.model.GroupFeatures;
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.StoredRecord.AddressRecord;
 import io.flotilla.model.AdvertisedAddress;
+import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.HostIds;
 import io.flotilla.model.Member;
 import io.flotilla.model.Membership;
@@ -209,7 +209,7 @@ public final class AddressBook {
             return; // most groups share their membership
         }
         lastMembership = membership;
- hasNames |= membership.features().supports(GroupFeatures.NAMES);
+        hasNames |= membership.features().supports(GroupFeatures.NAMES);
         boolean changed = false;
         for (Member member : membership.members().values()) {
             String host = member.hostId();

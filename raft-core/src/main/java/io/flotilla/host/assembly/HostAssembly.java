@@ -1,9 +1,5 @@
 package io.flotilla.host.assembly;
 
-import io.flotilla.request.ReadRequest;
-import io.flotilla.engine.runtime.TaskLoop;
-import io.flotilla.host.names.NameCalls;
-import io.flotilla.host.names.CallerNames;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.HostInfo;
@@ -17,6 +13,7 @@ import io.flotilla.engine.runtime.FileDirectoryGuard;
 import io.flotilla.engine.runtime.JvmFlags;
 import io.flotilla.engine.runtime.SplitMixRandom;
 import io.flotilla.engine.runtime.SystemClock;
+import io.flotilla.engine.runtime.TaskLoop;
 import io.flotilla.engine.runtime.Uninterruptible;
 import io.flotilla.host.GroupCallServer;
 import io.flotilla.host.HostEvents;
@@ -43,6 +40,8 @@ import io.flotilla.host.monitor.HostLog;
 import io.flotilla.host.monitor.HostMonitor;
 import io.flotilla.host.monitor.HostStatus;
 import io.flotilla.host.monitor.StateDiskWatch;
+import io.flotilla.host.names.CallerNames;
+import io.flotilla.host.names.NameCalls;
 import io.flotilla.host.placement.HostPlacement;
 import io.flotilla.host.placement.MetadataMachine;
 import io.flotilla.host.placement.PlacementContext;
@@ -60,6 +59,7 @@ import io.flotilla.host.subscription.CommandReader;
 import io.flotilla.host.subscription.HostSubscriptions;
 import io.flotilla.placement.Placement;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.request.ReadRequest;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.DirectoryGuard;
@@ -99,7 +99,7 @@ public final class HostAssembly {
     public final HostGroups groups;
     public final HostReads reads;
     public final HostStatus status;
- public final CallerNames names;
+    public final CallerNames names;
     public final ReplicaRecovery recovery;
     public final HostCallRouter hostCalls;
     public final InactiveMembers inactiveMembers;
@@ -162,11 +162,15 @@ public final class HostAssembly {
                     new CommandReader(store, positions));
             this.reads = new HostReads(requests, calls, store, positions, subscriptions);
             this.names = new CallerNames(
-                    new NameCalls(requests, (service, request, timeout) -> hostCalls.call(config.hostId(), service, request, timeout), calls::nextToken),
+                    new NameCalls(
+                            requests,
+                            (service, request, timeout) -> hostCalls.call(config.hostId(), service, request, timeout),
+                            calls::nextToken),
                     new TaskLoop("named-files", clock, engine.threads()::startAgent),
- sessions::proposeInOrder,
- (groupId, query, timeout) -> HostReads.asBytes(calls.read(groupId, query, ReadRequest.READ_INDEX, timeout)));
- this.condition = new ConditionReporter(engine, replicas);
+                    sessions::proposeInOrder,
+                    (groupId, query, timeout) ->
+                            HostReads.asBytes(calls.read(groupId, query, ReadRequest.READ_INDEX, timeout)));
+            this.condition = new ConditionReporter(engine, replicas);
             this.stateDisks = new StateDiskWatch(engine, lifecycle.directories, replicas);
             this.status =
                     new HostStatus(engine, lifecycle, replicas, copies, recovery::missingReplicas, this::agentProblems);
@@ -353,9 +357,9 @@ public final class HostAssembly {
                 inactiveMembers,
                 recovery.failed,
                 catalog,
- creator,
- config.resolver(),
- Objects.requireNonNullElse(config.leaderBalancing(), LeaderBalancing.DEFAULT));
+                creator,
+                config.resolver(),
+                Objects.requireNonNullElse(config.leaderBalancing(), LeaderBalancing.DEFAULT));
     }
 
     private @Nullable Placement placement() {
@@ -474,7 +478,7 @@ public final class HostAssembly {
             }
         } finally {
             clients.close(AGENT_STOP_MS);
- names.close(AGENT_STOP_MS);
+            names.close(AGENT_STOP_MS);
             lifecycle.slots.abandonStops();
             closed.countDown();
             if (interrupted) {

@@ -75,7 +75,7 @@ public final class ManualStarts {
     }
 
     public void importSnapshot(GroupConfig group, Path path, StateMachineFactory factory) {
- SnapshotImport.Source file = SnapshotImport.Source.of(path);
+        SnapshotImport.Source file = SnapshotImport.Source.of(path);
         searchRegistry(group);
         long groupId = group.groupId();
         GroupRegistry found = registry.get();
@@ -117,7 +117,10 @@ public final class ManualStarts {
     /** The membership names this store, so the group uid does too, and a wiped host cannot repeat the import. */
     public static Membership soleMember(HostNetwork network, long replicaId) {
         SortedMap<Long, Member> members = new TreeMap<>();
-        members.put(replicaId, Member.of(network.hostId(), MemberRole.VOTER).withStore(network.identity().storeIncarnation()));
+        members.put(
+                replicaId,
+                Member.of(network.hostId(), MemberRole.VOTER)
+                        .withStore(network.identity().storeIncarnation()));
         return Membership.of(members, new TreeSet<>(), replicaId);
     }
 

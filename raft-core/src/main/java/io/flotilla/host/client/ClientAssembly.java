@@ -1,7 +1,5 @@
 package io.flotilla.host.client;
 
-import io.flotilla.host.names.NameCalls;
-import io.flotilla.host.names.CallerNames;
 import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
 import io.flotilla.LogEntry;
@@ -24,6 +22,8 @@ import io.flotilla.host.calls.HostSessions;
 import io.flotilla.host.calls.RetriedCall;
 import io.flotilla.host.calls.RetriedRequest;
 import io.flotilla.host.calls.SessionOpener;
+import io.flotilla.host.names.CallerNames;
+import io.flotilla.host.names.NameCalls;
 import io.flotilla.host.subscription.OpenSubscriptions;
 import io.flotilla.host.subscription.SubscriberThreads;
 import io.flotilla.model.EntryKind;
@@ -59,7 +59,7 @@ public final class ClientAssembly {
     private static final long STOP_MS = 1_000;
 
     public final HostSessions sessions;
- public final CallerNames names;
+    public final CallerNames names;
 
     private final ClientTransport transport;
     private final AgentRunner threads;
@@ -93,11 +93,12 @@ public final class ClientAssembly {
         this.subscribers = new SubscriberThreads(clock, agent -> threads.start(agent, this::onFailure), onLoop);
         this.subscriptions = new OpenSubscriptions(loop, subscribers);
         this.names = new CallerNames(
-                new NameCalls(requests, (service, request, timeout) -> call("", service, request, timeout), this::nextToken),
+                new NameCalls(
+                        requests, (service, request, timeout) -> call("", service, request, timeout), this::nextToken),
                 new TaskLoop("named-files", clock, agent -> threads.start(agent, this::onFailure)),
- sessions::proposeInOrder,
- (groupId, query, timeout) -> query(groupId, query, false, timeout));
- }
+                sessions::proposeInOrder,
+                (groupId, query, timeout) -> query(groupId, query, false, timeout));
+    }
 
     private long nextToken() {
         synchronized (tokens) {
@@ -245,7 +246,7 @@ public final class ClientAssembly {
             requests.close(cause);
             threads.await(subscribers.close(), STOP_MS);
             loop.stopWith(() -> requests.router.close(cause), STOP_MS);
- names.close(STOP_MS);
+            names.close(STOP_MS);
         } finally {
             transport.close();
             if (interrupted) {

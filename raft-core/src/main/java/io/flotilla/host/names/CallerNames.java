@@ -1,8 +1,6 @@
 package io.flotilla.host.names;
 
-import io.flotilla.request.MessageLimits;
 import io.flotilla.FlotillaException;
-import io.flotilla.GroupCaller;
 import io.flotilla.NamedGroups;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
@@ -10,6 +8,7 @@ import io.flotilla.SnapshotInfo;
 import io.flotilla.engine.runtime.TaskLoop;
 import io.flotilla.host.calls.Deadline;
 import io.flotilla.request.Futures;
+import io.flotilla.request.MessageLimits;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -33,14 +32,10 @@ public final class CallerNames implements NamedGroups {
     private final NameCalls calls;
     private final NameRoutes routes;
     private final FileThread files;
-    
 
     /** @param fileLoop reads and writes the caller's files; {@link #close} stops it */
     public CallerNames(
-            NameCalls calls,
-            TaskLoop fileLoop,
-            Sender<ProposalResult> proposer,
-            Sender<byte @Nullable []> reader) {
+            NameCalls calls, TaskLoop fileLoop, Sender<ProposalResult> proposer, Sender<byte @Nullable []> reader) {
         this.calls = calls;
         this.routes = new NameRoutes(calls);
         this.files = new FileThread(fileLoop);
@@ -56,15 +51,17 @@ public final class CallerNames implements NamedGroups {
             AtomicLong newId = new AtomicLong(calls.newId());
             return learn(
                     name,
-                    deadline.retry("creating " + quoted(name), Outcome.UNKNOWN, () -> calls.call(
-                                    NameServices.CREATE, new Entry(name, newId.get()), deadline)
-                            .thenApply(groupId -> {
-                                if (groupId == 0) {
-                                    newId.set(calls.newId());
-                                    throw Deadline.notYet("the new group was destroyed");
-                                }
-                                return groupId;
-                            })));
+                    deadline.retry(
+                            "creating " + quoted(name),
+                            Outcome.UNKNOWN,
+                            () -> calls.call(NameServices.CREATE, new Entry(name, newId.get()), deadline)
+                                    .thenApply(groupId -> {
+                                        if (groupId == 0) {
+                                            newId.set(calls.newId());
+                                            throw Deadline.notYet("the new group was destroyed");
+                                        }
+                                        return groupId;
+                                    })));
         });
     }
 
@@ -140,14 +137,17 @@ public final class CallerNames implements NamedGroups {
 
     private CompletableFuture<@Nullable Void> destroyPresent(String name, Deadline deadline) {
         AtomicInteger attempts = new AtomicInteger();
-        return Futures.then(idToDestroy(name, Outcome.NOT_APPLIED, deadline), found -> Futures.then(
-                end(new Entry(name, requirePresent(name, found)), false, attempts, deadline), endedId -> {
-                    if (endedId != 0) {
-                        return CompletableFuture.<@Nullable Void>completedFuture(null);
-                    }
-                    // Another call has come first, unless an earlier attempt of this one has destroyed the group.
-                    return attempts.get() == 1 ? destroyPresent(name, deadline) : requireFree(name, deadline);
-                }));
+        return Futures.then(
+                idToDestroy(name, Outcome.NOT_APPLIED, deadline),
+                found -> Futures.then(
+                        end(new Entry(name, requirePresent(name, found)), false, attempts, deadline), endedId -> {
+                            if (endedId != 0) {
+                                return CompletableFuture.<@Nullable Void>completedFuture(null);
+                            }
+                            // Another call has come first, unless an earlier attempt of this one has destroyed the
+                            // group.
+                            return attempts.get() == 1 ? destroyPresent(name, deadline) : requireFree(name, deadline);
+                        }));
     }
 
     private CompletableFuture<@Nullable Void> requireFree(String name, Deadline deadline) {

@@ -101,7 +101,10 @@ final class ExportCall {
 
     /** @param written completes with the bytes that the file has */
     private void copyAfter(
-            CompletableFuture<Long> written, Transfer open, SnapshotInfo snapshot, CompletableFuture<SnapshotInfo> copied) {
+            CompletableFuture<Long> written,
+            Transfer open,
+            SnapshotInfo snapshot,
+            CompletableFuture<SnapshotInfo> copied) {
         var unused = written.whenComplete((offset, cause) -> {
             if (cause != null) {
                 copied.completeExceptionally(cause);

@@ -1,7 +1,6 @@
 package io.flotilla.host.names;
 
 import io.flotilla.FlotillaException;
-import io.flotilla.Outcome;
 import io.flotilla.engine.runtime.TaskLoop;
 import java.io.IOException;
 import java.util.ArrayDeque;

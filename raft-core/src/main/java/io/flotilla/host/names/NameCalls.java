@@ -1,8 +1,8 @@
 package io.flotilla.host.names;
 
-import io.flotilla.host.calls.HostCallRouter;
 import io.flotilla.FlotillaException;
 import io.flotilla.host.calls.Deadline;
+import io.flotilla.host.calls.HostCallRouter;
 import io.flotilla.host.calls.HostService;
 import io.flotilla.host.calls.RequestPort;
 import io.flotilla.request.Futures;
@@ -16,7 +16,6 @@ import java.util.function.LongSupplier;
  * @param random thread safe
  */
 public record NameCalls(RequestPort requests, Server server, LongSupplier random) {
-    
 
     /** Calls a service of any server. */
     @FunctionalInterface

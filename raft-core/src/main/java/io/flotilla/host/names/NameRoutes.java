@@ -1,11 +1,11 @@
 package io.flotilla.host.names;
 
-import io.flotilla.host.names.CallerNames.Sender;
 import io.flotilla.FlotillaException;
 import io.flotilla.NamedGroups;
 import io.flotilla.Outcome;
 import io.flotilla.host.calls.RequestPort;
 import io.flotilla.host.calls.RetryRules;
+import io.flotilla.host.names.CallerNames.Sender;
 import io.flotilla.request.CallerFuture;
 import io.flotilla.request.Futures;
 import io.flotilla.request.Request;
@@ -33,8 +33,6 @@ final class NameRoutes {
     private static final long SWEEP_NS = 20_000_000L;
     private static final long FIRST_PAUSE_NS = 10_000_000L;
     private static final int MAX_DOUBLINGS = 5;
-
-    
 
     /** The fields without {@code volatile} are guarded by the routes' lock. */
     private static final class Route {
@@ -66,10 +64,10 @@ final class NameRoutes {
         final boolean isCommand;
         final long deadlineNs;
         final Sender<T> sender;
- /** Whether the call has failed at a group before. */
- private volatile boolean isRepeated;
+        /** Whether the call has failed at a group before. */
+        private volatile boolean isRepeated;
 
- Call(Route route, byte[] payload, boolean isCommand, long deadlineNs, Sender<T> sender) {
+        Call(Route route, byte[] payload, boolean isCommand, long deadlineNs, Sender<T> sender) {
             this.route = route;
             this.payload = payload;
             this.isCommand = isCommand;
@@ -95,8 +93,6 @@ final class NameRoutes {
             var unused = sender.send(groupId, payload, Duration.ofNanos(leftNs))
                     .whenComplete((result, cause) -> onAnswer(groupId, result, cause));
         }
-
-        
 
         private void onAnswer(long groupId, @Nullable T result, @Nullable Throwable cause) {
             if (cause == null) {

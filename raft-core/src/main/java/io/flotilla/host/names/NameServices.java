@@ -91,12 +91,14 @@ public final class NameServices {
             in -> new Restore(ENTRY.decoder().apply(in), in.getLong(), in.getLong()));
 
     private static final ServiceCodec<Start> START = new ServiceCodec<>(
-            each -> concat(longs(each.requiredVersion), TEXT.repeated().encoder().apply(each.voters)),
+            each -> concat(
+                    longs(each.requiredVersion), TEXT.repeated().encoder().apply(each.voters)),
             in -> new Start((int) in.getLong(), TEXT.repeated().decoder().apply(in)));
 
     /** The registry's log stores these bytes too. */
     public static final ServiceCodec<Import> IMPORT_CODEC = new ServiceCodec<>(
-            each -> concat(RESTORE_CODEC.encoder().apply(each.restore), START.encoder().apply(each.start)),
+            each -> concat(
+                    RESTORE_CODEC.encoder().apply(each.restore), START.encoder().apply(each.start)),
             in -> new Import(RESTORE_CODEC.decoder().apply(in), START.decoder().apply(in)));
 
     private static final ServiceCodec<Transfer> TRANSFER = new ServiceCodec<>(
@@ -136,8 +138,14 @@ public final class NameServices {
             "flotilla.names.restore",
             RESTORE_CODEC,
             new ServiceCodec<>(
-                    each -> concat(STAGE.encoder().apply(each.stage), longs(each.groupId), START.encoder().apply(each.start)),
-                    in -> new Progress(STAGE.decoder().apply(in), in.getLong(), START.decoder().apply(in))));
+                    each -> concat(
+                            STAGE.encoder().apply(each.stage),
+                            longs(each.groupId),
+                            START.encoder().apply(each.start)),
+                    in -> new Progress(
+                            STAGE.decoder().apply(in),
+                            in.getLong(),
+                            START.decoder().apply(in))));
 
     /** Appends a chunk if it is the next one, and answers the bytes that the host has. */
     public static final HostService<Chunk, Long> UPLOAD = new HostService<>(

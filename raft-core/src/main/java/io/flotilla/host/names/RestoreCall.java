@@ -16,7 +16,6 @@ import io.flotilla.spi.SnapshotStorage.StoredFile;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -43,7 +42,7 @@ public final class RestoreCall {
     private volatile long groupId;
     private volatile long fingerprint;
     /** Where the new group starts, while its host imports the file; otherwise null. */
- private volatile NameServices.@Nullable Start importing;
+    private volatile NameServices.@Nullable Start importing;
     /** A failure that no repetition cures, and whose outcome is exact. */
     private volatile @Nullable FlotillaException fatal;
 
@@ -76,8 +75,8 @@ public final class RestoreCall {
 
     CompletableFuture<Long> start() {
         var unused = files.run(this::open, this::unreadable)
-                .thenCompose(
-                        opened -> deadline.retry("restoring " + CallerNames.quoted(name), Outcome.UNKNOWN, this::attempt))
+                .thenCompose(opened ->
+                        deadline.retry("restoring " + CallerNames.quoted(name), Outcome.UNKNOWN, this::attempt))
                 .whenComplete((restoredId, cause) -> {
                     CloseHelper.quietClose(source);
                     FlotillaException failure = cause == null ? fatal : withOutcome(Futures.toFlotillaException(cause));
@@ -112,7 +111,7 @@ public final class RestoreCall {
     /** Completes with 0 after a fatal failure. */
     private CompletableFuture<Long> attempt() {
         NameServices.Start start = importing;
- CompletableFuture<Long> step = start == null
+        CompletableFuture<Long> step = start == null
                 ? calls.call(NameServices.RESTORE, request(), deadline).thenCompose(this::onProgress)
                 : pollImport(start);
         return step.exceptionally(cause -> {
@@ -146,7 +145,9 @@ public final class RestoreCall {
                         + " has no quorum; the restore goes on, and status names an obstacle");
             case ABORTED, DESTROYED ->
                 throw giveUp(new FlotillaException.Unavailable(
-                        progress.stage() == NameServices.Stage.ABORTED && importers.size() == 1 ? Outcome.NOT_APPLIED : Outcome.UNKNOWN,
+                        progress.stage() == NameServices.Stage.ABORTED && importers.size() == 1
+                                ? Outcome.NOT_APPLIED
+                                : Outcome.UNKNOWN,
                         "the new group of " + CallerNames.quoted(name) + " has ended: its host has failed during the"
                                 + " import, it has made no progress, or the name was destroyed; try again",
                         null));
@@ -162,7 +163,9 @@ public final class RestoreCall {
         NameServices.Transfer transfer = new NameServices.Transfer(host, groupId);
         var unused = files.run(() -> read(opened, offset), this::unreadable)
                 .thenCompose(bytes -> calls.call(
-                        NameServices.UPLOAD, new NameServices.Chunk(transfer, opened.length(), offset, bytes), deadline))
+                        NameServices.UPLOAD,
+                        new NameServices.Chunk(transfer, opened.length(), offset, bytes),
+                        deadline))
                 .whenComplete((stored, cause) -> {
                     if (cause != null) {
                         uploaded.completeExceptionally(cause);
@@ -200,8 +203,8 @@ public final class RestoreCall {
     }
 
     private FlotillaException unreadable(IOException cause) {
-        return giveUp(
-                withOutcome(new FlotillaException.BadSnapshot(file + " cannot be restored: " + cause.getMessage(), cause)));
+        return giveUp(withOutcome(
+                new FlotillaException.BadSnapshot(file + " cannot be restored: " + cause.getMessage(), cause)));
     }
 
     private FlotillaException giveUp(FlotillaException failure) {

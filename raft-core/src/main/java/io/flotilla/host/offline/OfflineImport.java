@@ -39,7 +39,13 @@ public final class OfflineImport {
     public SnapshotInfo importSnapshot(GroupConfig founding, Path file) {
         return bootstrap(
                 founding,
-                storage -> SnapshotImport.copy(SnapshotImport.Source.of(file), storage, host.config.deployment(), founding, founding.foundingMembership(), false));
+                storage -> SnapshotImport.copy(
+                        SnapshotImport.Source.of(file),
+                        storage,
+                        host.config.deployment(),
+                        founding,
+                        founding.foundingMembership(),
+                        false));
     }
 
     public static SnapshotInfo verify(Path file) {

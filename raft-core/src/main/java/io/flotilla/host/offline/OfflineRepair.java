@@ -14,7 +14,6 @@ import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryBlockBuilder;
 import io.flotilla.model.EntryKind;
-import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.HardState;
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.Member;

@@ -1,10 +1,5 @@
 package io.flotilla.host.placement;
 
-import java.util.function.BiPredicate;
-import java.util.Collections;
-import java.util.ArrayList;
-import io.flotilla.host.names.NameServices;
-import io.flotilla.model.GroupFeatures;
 import io.flotilla.GroupState;
 import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.host.bootstrap.BootstrapService.Status;
@@ -12,15 +7,20 @@ import io.flotilla.host.bootstrap.GroupCreator;
 import io.flotilla.host.calls.Deadline;
 import io.flotilla.host.calls.HostService;
 import io.flotilla.host.calls.ServiceCodec;
+import io.flotilla.host.names.NameServices;
+import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.Membership;
 import io.flotilla.request.Futures;
 import io.flotilla.spi.Transport;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,7 +43,7 @@ final class Creations {
 
     private record Waiting(long groupId, @Nullable String name) {}
 
- private final PlacementContext host;
+    private final PlacementContext host;
     private final RegistryRequests registry;
     /** The waiting and running attempts, by group id. */
     private final Map<Long, CompletableFuture<RegistryRecord>> attempts = new TreeMap<>();
@@ -97,8 +97,8 @@ final class Creations {
             starting = true;
         }
         for (Waiting next = takeNext(); next != null; next = takeNext()) {
- long groupId = next.groupId;
- CompletableFuture<RegistryRecord> running = run(groupId, next.name);
+            long groupId = next.groupId;
+            CompletableFuture<RegistryRecord> running = run(groupId, next.name);
             var unused = running.whenComplete((record, cause) -> {
                 var unusedResult = Futures.relay(running, remove(groupId));
                 startWaiting();
@@ -119,8 +119,9 @@ final class Creations {
         Deadline deadline =
                 new Deadline(host.requests(), host.requests().attemptTimeout().multipliedBy(STEPS_PER_ATTEMPT));
         return registry.get(groupId, deadline.step())
-                .thenCompose(record ->
-                        record.state() == GroupState.ABSENT && name != null ? register(groupId, name, deadline) : resume(record, deadline))
+                .thenCompose(record -> record.state() == GroupState.ABSENT && name != null
+                        ? register(groupId, name, deadline)
+                        : resume(record, deadline))
                 .thenCompose(record -> startMembers(record, deadline));
     }
 
@@ -155,7 +156,8 @@ final class Creations {
     private CompletableFuture<RegistryRecord> register(long groupId, String name, Deadline deadline) {
         HostChooser latest = requireChooser();
         Membership chosen = latest.choose(groupId, connectedHosts());
-        Membership members = name.isEmpty() ? chosen : chosen.withFeatures(GroupFeatures.initial(name, latest.requiredVersion));
+        Membership members =
+                name.isEmpty() ? chosen : chosen.withFeatures(GroupFeatures.initial(name, latest.requiredVersion));
         RegistryRecord record =
                 new RegistryRecord(groupId, host.creator().uidOf(groupId, members), GroupState.CREATING, members);
         return registry.change(RegistryState.CREATE, latest.configVersion(), record, deadline.step());
@@ -164,7 +166,8 @@ final class Creations {
     /** Chooses the hosts of a group that is about to be restored. The one that would lead it takes the file. */
     NameServices.Start chooseStart(long groupId) {
         HostChooser latest = requireChooser();
-        List<String> voters = new ArrayList<>(latest.choose(groupId, connectedHosts()).voters().values());
+        List<String> voters = new ArrayList<>(
+                latest.choose(groupId, connectedHosts()).voters().values());
         Collections.swap(voters, 0, Math.floorMod(groupId, voters.size()));
         return new NameServices.Start(latest.requiredVersion, voters);
     }

@@ -1,6 +1,5 @@
 package io.flotilla.host.placement;
 
-import org.jspecify.annotations.Nullable;
 import io.flotilla.ClientAccess.Role;
 import io.flotilla.FlotillaException;
 import io.flotilla.OpenSnapshot;
@@ -14,6 +13,7 @@ import io.flotilla.request.Futures;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import org.agrona.CloseHelper;
+import org.jspecify.annotations.Nullable;
 
 /** Serves the exports of named groups, which their callers read in chunks. Thread safe. */
 final class Downloads {
@@ -38,8 +38,12 @@ final class Downloads {
     }
 
     void register() {
-        host.hostCalls().registerForwarded(NameServices.EXPORT, Role.ADMIN, call -> call.transfer().host(), this::export);
-        host.hostCalls().registerForwarded(NameServices.READ, Role.ADMIN, call -> call.transfer().host(), this::read);
+        host.hostCalls()
+                .registerForwarded(
+                        NameServices.EXPORT, Role.ADMIN, call -> call.transfer().host(), this::export);
+        host.hostCalls()
+                .registerForwarded(
+                        NameServices.READ, Role.ADMIN, call -> call.transfer().host(), this::read);
     }
 
     private CompletableFuture<Exported> export(NameServices.Export call) {
@@ -47,12 +51,14 @@ final class Downloads {
         long key = call.transfer().key();
         if (call.transfer().host().isEmpty()) {
             Deadline deadline = new Deadline(host.requests(), host.requests().attemptTimeout());
-            return host.calls().findLeader(groupId, deadline.step()).thenCompose(leader -> host.hostCalls()
-                    .call(
-                            leader.hostId(),
-                            NameServices.EXPORT,
-                            new NameServices.Export(new NameServices.Transfer(leader.hostId(), key), groupId),
-                            deadline.step()));
+            return host.calls()
+                    .findLeader(groupId, deadline.step())
+                    .thenCompose(leader -> host.hostCalls()
+                            .call(
+                                    leader.hostId(),
+                                    NameServices.EXPORT,
+                                    new NameServices.Export(new NameServices.Transfer(leader.hostId(), key), groupId),
+                                    deadline.step()));
         }
         CompletableFuture<OpenSnapshot> snapshot = open.open(key, () -> start(groupId)).snapshot;
         String self = host.network().hostId();

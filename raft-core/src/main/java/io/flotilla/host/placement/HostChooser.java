@@ -21,9 +21,9 @@ import org.agrona.collections.LongHashSet;
 /** Chooses the initial members of new groups by the planner's rules: pins, then zones, then load. Thread safe. */
 final class HostChooser {
     /** The highest application version that a group of the cluster requires. */
- final int requiredVersion;
+    final int requiredVersion;
 
- private final PlacementConfig config;
+    private final PlacementConfig config;
     private final Map<String, ClusterView.Host> states;
     private final Map<String, Long> stores;
     private final Map<String, Integer> replicaCounts = new TreeMap<>();
@@ -33,8 +33,8 @@ final class HostChooser {
 
     /** @param stores the store incarnations of the hosts that may be chosen */
     HostChooser(PlacementConfig config, ClusterView view, Map<String, Long> stores, int requiredVersion) {
- this.requiredVersion = requiredVersion;
- this.config = config;
+        this.requiredVersion = requiredVersion;
+        this.config = config;
         this.states = view.hosts();
         this.stores = stores;
         states.values().forEach(host -> existing.addAll(host.stoppedGroups()));

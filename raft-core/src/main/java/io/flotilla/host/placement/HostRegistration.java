@@ -70,7 +70,9 @@ record HostRegistration(PlacementContext host, HostPlacement placement, Registry
 
         return host.hostCalls()
                 .call(hostId, SERVICE, firstGroup, host.requests().attemptTimeout())
-                .thenCompose(answer -> new NameRequests(host, placement, registry).register(hostId, firstGroup).thenApply(named -> answer))
+                .thenCompose(answer -> new NameRequests(host, placement, registry)
+                        .register(hostId, firstGroup)
+                        .thenApply(named -> answer))
                 .thenCompose(answer -> {
                     List<RegistryRecord> page = answer.records;
                     return registry.propose(

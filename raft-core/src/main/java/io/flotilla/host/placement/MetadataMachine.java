@@ -1,6 +1,5 @@
 package io.flotilla.host.placement;
 
-import java.util.function.Function;
 import io.flotilla.FlotillaException;
 import io.flotilla.ReplicaResolver;
 import io.flotilla.StateHash;
@@ -21,6 +20,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.function.Function;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 import org.jspecify.annotations.Nullable;
@@ -36,11 +36,11 @@ public final class MetadataMachine implements StateMachine {
     static final StateMachineFactory FACTORY = StateMachineFactory.inMemory((group, replica) -> new MetadataMachine());
 
     /** A local query. Its function must change nothing, and return nothing that a command changes. */
- record Question(Function<RegistryState, ? extends @Nullable Object> function) {}
+    record Question(Function<RegistryState, ? extends @Nullable Object> function) {}
 
     private static final int PAGE_QUERY_BYTES = Long.BYTES + Integer.BYTES;
     private static final byte WITH_REGISTRY = -1;
- private static final byte WITH_NAMES = -2;
+    private static final byte WITH_NAMES = -2;
 
     private byte[] config = {};
     private RegistryState registry = new RegistryState();
@@ -106,8 +106,8 @@ public final class MetadataMachine implements StateMachine {
     @Override
     public @Nullable Object lookup(Object query) throws IOException {
         if (query instanceof Question question) {
- return question.function.apply(registry);
- }
+            return question.function.apply(registry);
+        }
         if (query instanceof byte[] bytes && bytes.length == PAGE_QUERY_BYTES) {
             ByteBuffer in = ByteBuffer.wrap(bytes);
             return registry.open ? registry.page(in.getLong(), in.getInt()) : null;
@@ -146,7 +146,7 @@ public final class MetadataMachine implements StateMachine {
         config = in.readAllBytes();
         registry = new RegistryState();
         if (config.length > 0 && (config[0] == WITH_REGISTRY || config[0] == WITH_NAMES)) {
- boolean withNames = config[0] == WITH_NAMES;
+            boolean withNames = config[0] == WITH_NAMES;
             DataInputStream data = new DataInputStream(new ByteArrayInputStream(config, 1, config.length - 1));
             config = data.readNBytes(data.readInt());
             registry = RegistryState.read(data, withNames);

@@ -1,13 +1,13 @@
 package io.flotilla.host.placement;
 
-import io.flotilla.host.calls.Deadline;
-import java.util.Collection;
 import io.flotilla.host.bootstrap.GroupRegistry;
+import io.flotilla.host.calls.Deadline;
 import io.flotilla.host.placement.NameIndex.Entry;
 import io.flotilla.host.placement.NameIndex.Phase;
 import io.flotilla.model.Membership;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.request.Futures;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -52,17 +52,18 @@ final class NameChanges {
 
     /** Returns once the group is destroyed: true if this call, or an equal one, has decided that. */
     CompletableFuture<Boolean> end(long groupId, boolean force) {
-        return command(RegistryState.END, groupId).thenCompose(decided -> names.read(
-                        false, state -> state.names.get(groupId) == null || state.isEnding(groupId))
-                .thenCompose(ends -> {
-                    if (!ends.complete()) {
-                        throw Deadline.notYet("the name is getting another group");
-                    }
-                    return force
-                            ? groups.forceDestroy(groupId, names.timeout())
-                            : groups.destroy(groupId, names.timeout());
-                })
-                .thenApply(done -> decided));
+        return command(RegistryState.END, groupId)
+                .thenCompose(decided -> names.read(
+                                false, state -> state.names.get(groupId) == null || state.isEnding(groupId))
+                        .thenCompose(ends -> {
+                            if (!ends.complete()) {
+                                throw Deadline.notYet("the name is getting another group");
+                            }
+                            return force
+                                    ? groups.forceDestroy(groupId, names.timeout())
+                                    : groups.destroy(groupId, names.timeout());
+                        })
+                        .thenApply(done -> decided));
     }
 
     /** How long the group has made no progress, as far as this leader has seen. */
@@ -79,7 +80,8 @@ final class NameChanges {
         long groupId = pending.groupId();
         return host.calls()
                 .membershipOnLeader(groupId, names.timeout())
-                .handle((entry, cause) -> cause == null ? checkCopies(pending, entry.membership()) : checkImport(pending))
+                .handle((entry, cause) ->
+                        cause == null ? checkCopies(pending, entry.membership()) : checkImport(pending))
                 .thenCompose(step -> step)
                 .handle((done, cause) -> {
                     progress.putIfAbsent(groupId, new Seen(0, host.requests().nowNs()));
@@ -110,7 +112,8 @@ final class NameChanges {
                         .exceptionally(cause -> Uploads.Copy.NONE))
                 .toList();
         return Futures.allSettled(copies).thenCompose(done -> {
-            List<Uploads.Copy> all = copies.stream().map(CompletableFuture::join).toList();
+            List<Uploads.Copy> all =
+                    copies.stream().map(CompletableFuture::join).toList();
             onProgress(groupId, all.stream().mapToLong(Uploads.Copy::progress).sum());
             if (members.isChanging()
                     || members.voters().size() < wantedVoters(groupId)

@@ -1,12 +1,12 @@
 package io.flotilla.host.placement;
 
-import java.util.Comparator;
 import io.flotilla.NamedGroups;
 import io.flotilla.host.names.NameServices;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

@@ -1,8 +1,8 @@
 package io.flotilla.host.placement;
 
-import io.flotilla.request.Futures;
 import io.flotilla.host.placement.NameIndex.Entry;
 import io.flotilla.host.placement.NameIndex.Phase;
+import io.flotilla.request.Futures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -31,8 +31,8 @@ final class NameReconciler {
     private final Map<Long, CompletableFuture<?>> running = new TreeMap<>();
 
     private CompletableFuture<?> opening = CompletableFuture.completedFuture(true);
- private volatile List<String> openingProblem = List.of();
- private long reportedHistory;
+    private volatile List<String> openingProblem = List.of();
+    private long reportedHistory;
     private int turn;
 
     NameReconciler(NameRequests names, NameChanges changes, HostRegistration registration) {
@@ -100,9 +100,11 @@ final class NameReconciler {
         if (missing.isEmpty()) {
             problems.addAll(openingProblem);
             if (opening.isDone()) {
-                opening = names.open(history).whenComplete((done, cause) -> openingProblem = cause == null
-                        ? List.of()
-                        : List.of("placement cannot change names yet: " + Futures.toFlotillaException(cause).getMessage()));
+                opening = names.open(history)
+                        .whenComplete((done, cause) -> openingProblem = cause == null
+                                ? List.of()
+                                : List.of("placement cannot change names yet: "
+                                        + Futures.toFlotillaException(cause).getMessage()));
             }
         } else {
             problems.add("placement cannot change names until hosts " + missing + " have reported their groups after"

@@ -1,6 +1,5 @@
 package io.flotilla.host.placement;
 
-import org.jspecify.annotations.Nullable;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupState;
 import io.flotilla.NamedGroups;
@@ -11,9 +10,9 @@ import io.flotilla.host.calls.ServiceCodec;
 import io.flotilla.host.names.NameServices;
 import io.flotilla.host.replicas.CurrentMembers;
 import io.flotilla.model.GroupFeatures;
-import io.flotilla.raft.Repair;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
+import io.flotilla.raft.Repair;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.Futures;
 import java.time.Duration;
@@ -21,6 +20,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Reads the {@link NameIndex} on the metadata leader's host, and fills it with the hosts' reports. Thread safe. */
 record NameRequests(PlacementContext host, HostPlacement placement, RegistryRequests registry) {
@@ -52,7 +52,10 @@ record NameRequests(PlacementContext host, HostPlacement placement, RegistryRequ
     <T> CompletableFuture<Found<T>> read(boolean changes, Function<RegistryState, T> question) {
         long history = history();
         return registry.<@Nullable Reading<T>>ask(
-                        state -> state.open ? new Reading<>(question.apply(state), state.names.isUsed(), state.names.isOpen(history)) : null,
+                        state -> state.open
+                                ? new Reading<>(
+                                        question.apply(state), state.names.isUsed(), state.names.isOpen(history))
+                                : null,
                         timeout())
                 .thenCompose(reading -> {
                     if (reading == null || history != history()) {
@@ -116,8 +119,8 @@ record NameRequests(PlacementContext host, HostPlacement placement, RegistryRequ
                 .thenCompose(page -> page.isEmpty()
                         ? CompletableFuture.completedFuture(true)
                         : record(page)
-                                .thenCompose(done ->
-                                        register(hostId, page.get(page.size() - 1).groupId() + 1))
+                                .thenCompose(done -> register(
+                                        hostId, page.get(page.size() - 1).groupId() + 1))
                                 .thenApply(done -> true));
     }
 

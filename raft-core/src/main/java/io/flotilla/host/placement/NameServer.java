@@ -1,13 +1,12 @@
 package io.flotilla.host.placement;
 
-import io.flotilla.host.calls.HostCallRouter;
-import java.util.function.Predicate;
 import io.flotilla.ClientAccess.Role;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupState;
 import io.flotilla.NamedGroups;
 import io.flotilla.Outcome;
 import io.flotilla.host.calls.Deadline;
+import io.flotilla.host.calls.HostCallRouter;
 import io.flotilla.host.calls.HostService;
 import io.flotilla.host.names.NameRules;
 import io.flotilla.host.names.NameServices;
@@ -21,6 +20,7 @@ import io.flotilla.replica.ReplicaHandle;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +28,6 @@ import org.jspecify.annotations.Nullable;
  * caller repeats it. Thread safe.
  */
 record NameServer(NameRequests names, NameChanges changes, Creations creations) {
-    
 
     /**
      * One name, and the state of one further group.
@@ -87,7 +86,11 @@ record NameServer(NameRequests names, NameChanges changes, Creations creations) 
             if (local == null || local.leader().replicaId() != local.config().replicaId()) {
                 return findLeader(local)
                         .thenCompose(leader -> host.hostCalls()
-                                .call(leader, service, request, names.timeout().multipliedBy(HostCallRouter.FORWARDED_STEPS)));
+                                .call(
+                                        leader,
+                                        service,
+                                        request,
+                                        names.timeout().multipliedBy(HostCallRouter.FORWARDED_STEPS)));
             } else if (RegistryClient.hasRegistry(config)) {
                 return handler.apply(request);
             }
@@ -103,13 +106,15 @@ record NameServer(NameRequests names, NameChanges changes, Creations creations) 
         if (local != null && local.status().isReady()) {
             return CompletableFuture.completedFuture(local.leader().hostId());
         }
-        return host.calls().findLeader(Placement.METADATA_GROUP, names.timeout()).handle((leader, cause) -> {
-            if (cause != null || leader.hostId().equals(host.network().hostId())) {
-                throw new FlotillaException.Unavailable(
-                        Outcome.NOT_APPLIED, "the metadata group, which has the names, has no leader", null);
-            }
-            return leader.hostId();
-        });
+        return host.calls()
+                .findLeader(Placement.METADATA_GROUP, names.timeout())
+                .handle((leader, cause) -> {
+                    if (cause != null || leader.hostId().equals(host.network().hostId())) {
+                        throw new FlotillaException.Unavailable(
+                                Outcome.NOT_APPLIED, "the metadata group, which has the names, has no leader", null);
+                    }
+                    return leader.hostId();
+                });
     }
 
     /** @param asked has the id that the caller could not reach, or 0 */
@@ -199,30 +204,37 @@ record NameServer(NameRequests names, NameChanges changes, Creations creations) 
     private CompletableFuture<Progress> restore(NameServices.Restore call) {
         NameRules.requireNew(call.group());
         long groupId = call.group().groupId();
-        return names.read(call.expectedId() == 0, View.of(call.group().name(), groupId)).thenCompose(found -> {
-            View view = found.complete();
-            Entry current = view.current();
-            Entry restoring = view.restoring();
-            long currentId = current == null ? 0 : current.groupId();
-            if (currentId == groupId) {
-                return stage(Stage.DONE, groupId);
-            } else if (view.ofGroup != GroupState.ABSENT && (restoring == null || restoring.groupId() != groupId)) {
-                return stage(currentId != 0 && currentId == call.expectedId() ? Stage.ABORTED : Stage.DESTROYED, groupId);
-            } else if (restoring != null) {
-                if (restoring.expectedId() != call.expectedId() || restoring.fingerprint() != call.fingerprint()) {
-                    throw new FlotillaException.InvalidRequest("the name is being restored from another file, as group "
-                            + restoring.groupId() + "; wait for that, or abort it by destroying that group");
-                }
-                return changes.advance(view.entries)
-                        .exceptionally(cause -> true) // the reconciler names a lasting obstacle
-                        .thenCompose(done -> stage(Stage.RUNNING, restoring.groupId()));
-            } else if (current != null && current.phase() == Phase.ENDING) {
-                return afterChange(view, "the name's group is being destroyed");
-            } else if (currentId != call.expectedId()) {
-                throw new FlotillaException.InvalidRequest(describeMismatch(call, currentId));
-            }
-            return CompletableFuture.completedFuture(new Progress(Stage.UPLOAD, groupId, creations.chooseStart(groupId)));
-        });
+        return names.read(call.expectedId() == 0, View.of(call.group().name(), groupId))
+                .thenCompose(found -> {
+                    View view = found.complete();
+                    Entry current = view.current();
+                    Entry restoring = view.restoring();
+                    long currentId = current == null ? 0 : current.groupId();
+                    if (currentId == groupId) {
+                        return stage(Stage.DONE, groupId);
+                    } else if (view.ofGroup != GroupState.ABSENT
+                            && (restoring == null || restoring.groupId() != groupId)) {
+                        return stage(
+                                currentId != 0 && currentId == call.expectedId() ? Stage.ABORTED : Stage.DESTROYED,
+                                groupId);
+                    } else if (restoring != null) {
+                        if (restoring.expectedId() != call.expectedId()
+                                || restoring.fingerprint() != call.fingerprint()) {
+                            throw new FlotillaException.InvalidRequest(
+                                    "the name is being restored from another file, as group " + restoring.groupId()
+                                            + "; wait for that, or abort it by destroying that group");
+                        }
+                        return changes.advance(view.entries)
+                                .exceptionally(cause -> true) // the reconciler names a lasting obstacle
+                                .thenCompose(done -> stage(Stage.RUNNING, restoring.groupId()));
+                    } else if (current != null && current.phase() == Phase.ENDING) {
+                        return afterChange(view, "the name's group is being destroyed");
+                    } else if (currentId != call.expectedId()) {
+                        throw new FlotillaException.InvalidRequest(describeMismatch(call, currentId));
+                    }
+                    return CompletableFuture.completedFuture(
+                            new Progress(Stage.UPLOAD, groupId, creations.chooseStart(groupId)));
+                });
     }
 
     private static String describeMismatch(NameServices.Restore call, long currentId) {

@@ -1,6 +1,5 @@
 package io.flotilla.host.placement;
 
-import org.jspecify.annotations.Nullable;
 import io.flotilla.ReplicaResolver;
 import io.flotilla.config.LeaderBalancing;
 import io.flotilla.engine.EngineHealth;
@@ -19,6 +18,7 @@ import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.host.replicas.ReplicaLifecycle;
 import io.flotilla.snapshot.HostSnapshots;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The parts of a host that placement uses.
@@ -42,5 +42,5 @@ public record PlacementContext(
         FailedReplicas failedReplicas,
         ReplicaCatalog catalog,
         GroupCreator creator,
- @Nullable ReplicaResolver resolver,
+        @Nullable ReplicaResolver resolver,
         LeaderBalancing leaderBalancing) {}

@@ -36,7 +36,7 @@ final class RegistryReconciler {
     private final RegistryRequests registry;
     private final HostRegistration registration;
     private final Creations creations;
- private final NameReconciler names;
+    private final NameReconciler names;
     /** By group id: why the last attempt to create it failed. Written by the attempts' callbacks. */
     private final Map<Long, String> failures = new ConcurrentSkipListMap<>();
 
@@ -48,8 +48,8 @@ final class RegistryReconciler {
     private long batches;
 
     RegistryReconciler(HostRegistration registration, Creations creations, NameReconciler names) {
- this.names = names;
- this.host = registration.host();
+        this.names = names;
+        this.host = registration.host();
         this.registry = registration.registry();
         this.registration = registration;
         this.creations = creations;
@@ -62,7 +62,7 @@ final class RegistryReconciler {
 
     void onNotLeader() {
         creations.setChooser(null);
- names.onNotLeader();
+        names.onNotLeader();
         failures.clear();
     }
 
@@ -90,8 +90,10 @@ final class RegistryReconciler {
         }
         failures.keySet().removeIf(groupId -> state.get(groupId).state() != GroupState.CREATING);
         Set<String> hosts = new TreeSet<>(config.hosts().keySet());
- hosts.addAll(hostsUp(view));
- return Stream.of(names.reconcile(state.names, hosts).stream(), state.inState(GroupState.FAILED).map(RegistryClient::describeFailure),
+        hosts.addAll(hostsUp(view));
+        return Stream.of(
+                        names.reconcile(state.names, hosts).stream(),
+                        state.inState(GroupState.FAILED).map(RegistryClient::describeFailure),
                         failures.entrySet().stream()
                                 .map(failure -> "placement cannot create group " + failure.getKey() + " yet: "
                                         + failure.getValue()),

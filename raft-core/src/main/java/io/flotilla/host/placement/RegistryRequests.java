@@ -1,7 +1,6 @@
 package io.flotilla.host.placement;
 
 import io.flotilla.FlotillaException;
-import java.util.function.Function;
 import io.flotilla.GroupState;
 import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
@@ -15,6 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Single proposals and reads for the {@link RegistryState} in the metadata group. Thread safe. */
@@ -59,8 +59,8 @@ record RegistryRequests(PlacementContext host) {
                 .query(Placement.METADATA_GROUP, MetadataMachine.pageQuery(firstGroup, limit), false, timeout)
                 .thenApply(answer -> {
                     if (answer == null) {
- throw notOpen();
- }
+                        throw notOpen();
+                    }
                     return RegistryRecord.decode(ByteBuffer.wrap(answer));
                 });
     }
@@ -68,7 +68,7 @@ record RegistryRequests(PlacementContext host) {
     /** Copies the whole registry from the local replica, linearizably. */
     CompletableFuture<RegistryState> copy(Duration timeout) {
         return ask(RegistryState::copy, timeout);
- }
+    }
 
     /** Whether a quorum repair is known to have followed the recording of a creation. Needs the local replica. */
     CompletableFuture<Boolean> precedesRepair(long groupId, Duration timeout) {
@@ -80,8 +80,7 @@ record RegistryRequests(PlacementContext host) {
                 ? CompletableFuture.completedFuture(false)
                 : this.<@Nullable Long>ask(state -> state.creationTerms.get(groupId), timeout)
                         .thenApply(term -> term != null
-                                && Repair.separatesTerms(
-                                        term, local.leader().term()));
+                                && Repair.separatesTerms(term, local.leader().term()));
     }
 
     /** Reads the local replica linearizably; see {@link MetadataMachine.Question}. */

@@ -1,12 +1,10 @@
 package io.flotilla.host.placement;
 
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import io.flotilla.raft.Repair;
-import io.flotilla.host.names.NameServices;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.GroupState;
+import io.flotilla.host.names.NameServices;
+import io.flotilla.raft.Repair;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -14,8 +12,10 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The group registry, which is part of the metadata group's state.
@@ -111,7 +111,7 @@ final class RegistryState {
             };
             if (allowed) {
                 put(next);
- if (operation == CREATE) {
+                if (operation == CREATE) {
                     creationTerms.put(next.groupId(), term);
                 } else {
                     creationTerms.remove(next.groupId());
@@ -164,7 +164,12 @@ final class RegistryState {
         NameServices.Restore restore = call.restore();
         long groupId = restore.group().groupId();
         NameIndex.Entry entry = new NameIndex.Entry(
-                restore.group().name(), groupId, NameIndex.Phase.PENDING, restore.expectedId(), restore.fingerprint(), call.start().host());
+                restore.group().name(),
+                groupId,
+                NameIndex.Phase.PENDING,
+                restore.expectedId(),
+                restore.fingerprint(),
+                call.start().host());
         if (!groups.containsKey(groupId) && isCreated(restore.expectedId()) && names.tryAdd(entry)) {
             groups.put(groupId, new RegistryRecord(groupId, groupUid, GroupState.ACTIVE, null));
         }
@@ -256,14 +261,14 @@ final class RegistryState {
         copy.groups.putAll(groups);
         copy.stores.putAll(stores);
         copy.open = open;
- copy.names.copyFrom(names);
+        copy.names.copyFrom(names);
         return copy;
     }
 
     void write(DataOutputStream out) throws IOException {
- if (names.isUsed()) {
- names.write(out);
- }
+        if (names.isUsed()) {
+            names.write(out);
+        }
         out.writeBoolean(open);
         out.writeInt(stores.size());
         for (Map.Entry<String, Long> store : stores.entrySet()) {
@@ -274,10 +279,10 @@ final class RegistryState {
     }
 
     static RegistryState read(DataInputStream in, boolean withNames) throws IOException {
- RegistryState state = new RegistryState();
- if (withNames) {
- state.names.read(in);
- }
+        RegistryState state = new RegistryState();
+        if (withNames) {
+            state.names.read(in);
+        }
         state.open = in.readBoolean();
         for (int left = in.readInt(); left > 0; left--) {
             state.stores.put(in.readUTF(), in.readLong());

@@ -13,8 +13,8 @@ import io.flotilla.host.replicas.StartQueue;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
-import io.flotilla.request.Futures;
 import io.flotilla.model.MembershipEdit;
+import io.flotilla.request.Futures;
 import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.snapshot.SnapshotReader;
 import io.flotilla.spi.SnapshotStorage.StoredFile;
@@ -53,7 +53,8 @@ final class UploadImport {
         this.call = call;
         this.groupId = call.restore().group().groupId();
         this.members = ManualStarts.soleMember(host.network(), 1)
-                .withFeatures(GroupFeatures.initial(call.restore().group().name(), call.start().requiredVersion()));
+                .withFeatures(GroupFeatures.initial(
+                        call.restore().group().name(), call.start().requiredVersion()));
     }
 
     long progress() {
@@ -82,7 +83,8 @@ final class UploadImport {
     private void verify(SnapshotImport.Source file) {
         NameServices.Restore restore = call.restore();
         try (StoredFile opened = file.opener().open()) {
-            RestoreCall.fingerprint(new SnapshotReader(opened).header(), restore.group().name(), restore.expectedId());
+            RestoreCall.fingerprint(
+                    new SnapshotReader(opened).header(), restore.group().name(), restore.expectedId());
         } catch (IOException e) {
             throw new FlotillaException.BadSnapshot(String.valueOf(e.getMessage()), e);
         }
@@ -123,7 +125,10 @@ final class UploadImport {
     private CompletableFuture<@Nullable Void> abort(Throwable cause) {
         FlotillaException failure = Futures.toFlotillaException(cause);
         return registry.decide(
-                        RegistryState.ABORT_RESTORE, groupId, new byte[0], host.requests().attemptTimeout())
+                        RegistryState.ABORT_RESTORE,
+                        groupId,
+                        new byte[0],
+                        host.requests().attemptTimeout())
                 .handle((aborted, any) -> {
                     throw host.lifecycle().isClosed()
                             ? failure

@@ -1,6 +1,5 @@
 package io.flotilla.host.placement;
 
-import io.flotilla.snapshot.HostSnapshots;
 import io.flotilla.ClientAccess.Role;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
@@ -12,13 +11,10 @@ import io.flotilla.host.names.NameServices;
 import io.flotilla.host.names.NameServices.Imported;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.Futures;
-import io.flotilla.snapshot.DiskSpace;
-import io.flotilla.snapshot.FileSnapshotStorage;
+import io.flotilla.snapshot.HostSnapshots;
 import io.flotilla.snapshot.SnapshotNames;
-import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.SnapshotStorage.NewFile;
 import java.io.IOException;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.agrona.CloseHelper;
 import org.jspecify.annotations.Nullable;
@@ -78,7 +74,7 @@ final class Uploads {
         /** The import copies the file once more. */
         private NewFile create() throws IOException {
             storage.space().requireForUpload(2 * Math.min(fileBytes, Long.MAX_VALUE / 4));
- return storage.create(fileName);
+            return storage.create(fileName);
         }
 
         @Override
@@ -108,8 +104,12 @@ final class Uploads {
     }
 
     void register() {
-        host.hostCalls().registerForwarded(NameServices.UPLOAD, Role.ADMIN, call -> call.transfer().host(), this::append);
-        host.hostCalls().registerForwarded(NameServices.IMPORT, Role.ADMIN, call -> call.start().host(), this::importFile);
+        host.hostCalls()
+                .registerForwarded(
+                        NameServices.UPLOAD, Role.ADMIN, call -> call.transfer().host(), this::append);
+        host.hostCalls()
+                .registerForwarded(
+                        NameServices.IMPORT, Role.ADMIN, call -> call.start().host(), this::importFile);
         host.hostCalls().register(COPY, groupId -> CompletableFuture.completedFuture(copyOf(groupId)));
     }
 

@@ -1,6 +1,5 @@
 package io.flotilla.host.replicas;
 
-import java.util.stream.Stream;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.raft.InitialState;
@@ -9,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /** Finds the hosts that are in the current membership of a host's replicas, running or stopped. Thread safe. */
 public record CurrentMembers(ReplicaCatalog catalog, LocalReplicas replicas) {

@@ -15,7 +15,6 @@ import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.spi.WriteBatch.RecordWrite;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StopSignal;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -77,11 +76,15 @@ public final class ReplicaLifecycle {
 
     /** As the other start methods; a new group starts from {@code imported} if a file is given. */
     public void start(
-            GroupConfig group, StateMachineFactory factory, SnapshotImport.@Nullable Source imported, @Nullable Membership registered) {
+            GroupConfig group,
+            StateMachineFactory factory,
+            SnapshotImport.@Nullable Source imported,
+            @Nullable Membership registered) {
         start(group, factory, imported, registered, new SnapshotMeter());
     }
 
- public void start(GroupConfig group,
+    public void start(
+            GroupConfig group,
             StateMachineFactory factory,
             SnapshotImport.@Nullable Source imported,
             @Nullable Membership registered,

@@ -49,7 +49,6 @@ import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.StopSignal;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -177,7 +176,8 @@ public final class ReplicaStarter {
         return !ReplicaCatalog.hasJoined(record) && !ReplicaCatalog.isFromRegistry(record);
     }
 
-    private Prepared bootstrapFrom(SnapshotImport.Source file,
+    private Prepared bootstrapFrom(
+            SnapshotImport.Source file,
             GroupConfig group,
             Membership members,
             StateMachineFactory factory,

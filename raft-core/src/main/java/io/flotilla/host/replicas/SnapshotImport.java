@@ -9,7 +9,6 @@ import io.flotilla.codec.StoredRecord.GroupRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.engine.identity.RecordKeys;
-import io.flotilla.model.Compression;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.HardState;
 import io.flotilla.model.LogStart;
@@ -75,7 +74,12 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long te
      * @throws FlotillaException.SnapshotFailed if it cannot be written
      */
     public static SnapshotImport copy(
-            Source file, SnapshotStorage storage, String deployment, GroupConfig founding, Membership members, boolean anyGroup) {
+            Source file,
+            SnapshotStorage storage,
+            String deployment,
+            GroupConfig founding,
+            Membership members,
+            boolean anyGroup) {
         try (StoredFile source = file.opener.open()) {
             SnapshotReader reader = new SnapshotReader(source);
             reader.verify();
@@ -132,7 +136,7 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long te
     /** Verifies {@code file}, and returns the uid of the group that its import would start. Blocks. */
     public static long uidOf(
             Source file, StateMachineKind kind, int hostVersion, String deployment, long groupId, Membership members) {
- try (StoredFile source = file.opener.open()) {
+        try (StoredFile source = file.opener.open()) {
             SnapshotReader reader = new SnapshotReader(source);
             reader.verify();
             requireKind(file, reader.header().kindCode(), kind);
@@ -169,7 +173,9 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long te
     /** An initial membership is always entry 1 of term 1. A group under another id does not take the file's name. */
     private static MembershipEntry firstEntry(Membership members, SnapshotHeader was, long groupId) {
         GroupFeatures own = members.features();
-        String name = was.groupId() == groupId ? was.membership().membership().features().name() : own.name();
+        String name = was.groupId() == groupId
+                ? was.membership().membership().features().name()
+                : own.name();
         int version = Math.max(own.applicationVersion(), versionOf(was));
         return new MembershipEntry(1, 1, members.withFeatures(GroupFeatures.initial(name, version)));
     }
@@ -221,7 +227,8 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long te
                 new GroupRecord(groupId, founding.replicaId(), groupUid, was.kindCode(), members),
                 new SnapshotRecord(
                         groupId, groupUid, name, was.index(), was.term(), was.commandIndex(), length, checksum, true),
-                term, header.membership());
+                term,
+                header.membership());
     }
 
     public int applicationVersion() {
@@ -230,7 +237,8 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long te
 
     /** The record of that membership; empty if it is the group record's. */
     public List<WriteBatch.RecordWrite> membershipWrites() {
-        return membership.membership().equals(group.initialMembership()) ? List.of()
+        return membership.membership().equals(group.initialMembership())
+                ? List.of()
                 : List.of(new WriteBatch.RecordWrite(
                         RecordKeys.membershipsKey(group.groupId()),
                         RecordCodec.encode(new StoredRecord.MembershipsRecord(

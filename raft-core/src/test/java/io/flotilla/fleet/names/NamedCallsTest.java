@@ -104,7 +104,7 @@ class NamedCallsTest {
 
         List<Long> ids = created.stream().map(hosts::await).distinct().toList();
 
- assertThat(ids).hasSize(1).isEqualTo(hosts.storedGroups());
+        assertThat(ids).hasSize(1).isEqualTo(hosts.storedGroups());
     }
 
     @Test
@@ -135,7 +135,6 @@ class NamedCallsTest {
                         tenants.create("x".repeat(256), TIMEOUT),
                         tenants.propose("line\n", word("a"), TIMEOUT),
                         tenants.query("\ud83d", word("a"), TIMEOUT),
-                        
                         tenants.list("", "", 0, TIMEOUT),
                         tenants.destroy("acme", 7, TIMEOUT),
                         tenants.destroy("other", groupId, TIMEOUT),
@@ -184,7 +183,8 @@ class NamedCallsTest {
     }
 
     private int catalogVersion() {
-        return MembershipCodec.encode(hosts.host(1).info(Placement.METADATA_GROUP).membership())[0];
+        return MembershipCodec.encode(
+                hosts.host(1).info(Placement.METADATA_GROUP).membership())[0];
     }
 
     @Test
@@ -202,6 +202,7 @@ class NamedCallsTest {
         long second = hosts.create("other");
 
         assertThat(hosts.host(1).info(first).membership().features().name()).isEqualTo("acme");
-        assertThat(hosts.host(1).info(second).membership().features().applicationVersion()).isEqualTo(2);
+        assertThat(hosts.host(1).info(second).membership().features().applicationVersion())
+                .isEqualTo(2);
     }
 }

@@ -76,7 +76,9 @@ final class NamedHosts extends CounterHosts {
     }
 
     void until(BooleanSupplier condition) {
-        assertThat(stage.runUntil(condition, 2 * TIMEOUT.toMillis())).as(this::statuses).isTrue();
+        assertThat(stage.runUntil(condition, 2 * TIMEOUT.toMillis()))
+                .as(this::statuses)
+                .isTrue();
     }
 
     <T extends @Nullable Object> T await(CompletableFuture<T> call) {

@@ -96,7 +96,8 @@ class NamedRestoresTest {
                 .hasMessageContaining("an export of \"acme\", not of \"copy\"");
         assertRefused(tenants.replace("acme", oldId, damaged, TIMEOUT), FlotillaException.BadSnapshot.class);
         assertRefused(tenants.restore("new", directory.resolve("none"), TIMEOUT), FlotillaException.BadSnapshot.class);
-        assertRefused(tenants.export("acme", directory.resolve("no/file"), TIMEOUT), FlotillaException.SnapshotFailed.class);
+        assertRefused(
+                tenants.export("acme", directory.resolve("no/file"), TIMEOUT), FlotillaException.SnapshotFailed.class);
         assertRefused(tenants.export("none", file, TIMEOUT), FlotillaException.UnknownGroup.class);
 
         assertThat(hosts.words("acme")).containsExactly("a", "b");
@@ -122,7 +123,8 @@ class NamedRestoresTest {
         hosts.stage.runFor(5_000);
         ClientProcess caller = hosts.newClient();
 
-        FlotillaException timeout = hosts.failure(NamedGroups.of(caller.client()).replace("acme", oldId, file, SHORT));
+        FlotillaException timeout =
+                hosts.failure(NamedGroups.of(caller.client()).replace("acme", oldId, file, SHORT));
         caller.kill();
         assertThat(timeout.outcome()).isEqualTo(Outcome.UNKNOWN);
         hosts.until(() -> hosts.statuses().contains("cannot finish the restore"));

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A list of words, to which each command adds one. Results and answers show the group and its whole list. */
 public final class Tenant implements StateMachine {
-    public static final StateMachineFactory FACTORY = StateMachineFactory.inMemory((group, replica) -> new Tenant(group));
+    public static final StateMachineFactory FACTORY =
+            StateMachineFactory.inMemory((group, replica) -> new Tenant(group));
 
     /** A group at one moment. */
     public record State(long groupId, List<String> words) {

@@ -111,7 +111,8 @@ public final class NotesDatabase implements DirectoryStateMachine {
         try (var source = (SQLiteConnection) Objects.requireNonNull(view)) {
             stop.throwIfStopped();
             // Each check of the signal tells the engine that the copy makes progress.
-            int code = source.getDatabase().backup("main", target.resolve(FILE).toString(), (left, all) -> stop.isStopped());
+            int code = source.getDatabase()
+                    .backup("main", target.resolve(FILE).toString(), (left, all) -> stop.isStopped());
             if (code != SQLiteErrorCode.SQLITE_OK.code) {
                 throw new SQLException("cannot copy " + file + ": " + SQLiteErrorCode.getErrorCode(code));
             }

@@ -81,7 +81,8 @@ class TenantSimulationTest {
     }
 
     private NamedGroups startCluster(Path root) {
-        stage.configure((id, config) -> config.placement(true).resolver(group -> NotesDatabase.factory(root.resolve(id))));
+        stage.configure(
+                (id, config) -> config.placement(true).resolver(group -> NotesDatabase.factory(root.resolve(id))));
         HOSTS.forEach(id -> stage.start(id).placement().bootstrap(HOSTS));
         var entry = new PlacementConfig.Host("", "", false);
         var registry = PlacementConfig.ofRegistry(3, Map.of("h1", entry, "h2", entry, "h3", entry));

@@ -52,8 +52,14 @@ public final class Episodes {
             new Row(8, 7, single("a witness and a drain", WitnessDrain::run)),
             new Row(4, 0, single("a divergent replica", DivergentReplica::run)),
             new Row(4, 1, single("a growing cluster", Growth::run)),
-            new Row(4, 0, Stream.of(NamedTenants.Kind.values())
-                            .map(kind -> new Entry("episode " + kind, (seed, exports) -> NamedTenants.run(seed, kind, NamedTenants.Mistake.NONE, exports)))
+            new Row(
+                    4,
+                    0,
+                    Stream.of(NamedTenants.Kind.values())
+                            .map(kind -> new Entry(
+                                    "episode " + kind,
+                                    (seed, exports) ->
+                                            NamedTenants.run(seed, kind, NamedTenants.Mistake.NONE, exports)))
                             .toList()),
             new Row(
                     4,

@@ -21,7 +21,8 @@ final class NameHistory {
     static final long ANY_GROUP = -1;
 
     /** @param words null if the call has shown only the id */
-    private record Seen(long start, long end, long groupId, @Nullable List<String> words, boolean isWrite) {}
+    private record Seen(
+            long start, long end, long groupId, @Nullable List<String> words, boolean isWrite) {}
 
     /** A call that may end a group. */
     static final class Ending {
@@ -93,7 +94,8 @@ final class NameHistory {
 
     void check() {
         Map<Long, List<Seen>> byGroup = new TreeMap<>();
-        seen.forEach(each -> byGroup.computeIfAbsent(each.groupId, id -> new ArrayList<>()).add(each));
+        seen.forEach(each ->
+                byGroup.computeIfAbsent(each.groupId, id -> new ArrayList<>()).add(each));
         byGroup.remove(ABSENT);
         Set<String> written = new HashSet<>();
         byGroup.forEach((groupId, calls) -> {

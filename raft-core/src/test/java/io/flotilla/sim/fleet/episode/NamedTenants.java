@@ -1,10 +1,10 @@
 package io.flotilla.sim.fleet.episode;
 
-import io.flotilla.ReplicaRole;
 import io.flotilla.ClientAccess;
 import io.flotilla.GroupInfo;
 import io.flotilla.NamedGroups;
 import io.flotilla.RecordedReplica;
+import io.flotilla.ReplicaRole;
 import io.flotilla.Routing;
 import io.flotilla.fleet.names.Catalog;
 import io.flotilla.fleet.names.Tenant;
@@ -72,7 +72,8 @@ final class NamedTenants {
         episode.await(catalog.found(HOSTS, replicas));
         List<String> seeds = HOSTS.stream().map(id -> id + ":1").toList();
         for (String machine : List.of("h1", "h3", "h5")) {
-            clients.add(NamedGroups.of(stage.startClient(machine, seeds, config -> {}).client()));
+            clients.add(NamedGroups.of(
+                    stage.startClient(machine, seeds, config -> {}).client()));
         }
         names.forEach(name -> episode.await(load.create(name, Episode.TIMEOUT)));
         stage.setDelays(episode.numbers.pick(0, 0, 10, 40));
@@ -103,7 +104,9 @@ final class NamedTenants {
 
     private NamedGroups anyCaller() {
         List<String> running = List.copyOf(stage.hosts().keySet());
-        return running.isEmpty() || episode.numbers.chance(70) ? pick(clients) : NamedGroups.of(stage.host(pick(running)));
+        return running.isEmpty() || episode.numbers.chance(70)
+                ? pick(clients)
+                : NamedGroups.of(stage.host(pick(running)));
     }
 
     private void callSteadily() {
@@ -150,7 +153,8 @@ final class NamedTenants {
         long first = stage.host(survivor).info(METADATA).lastIndex();
         var unused = load.restore(replaced, oldId, export, Episode.TIMEOUT);
         episode.until(
-                () -> stage.host(survivor).info(METADATA).lastIndex() >= first + keptEntries, "the restore has stalled");
+                () -> stage.host(survivor).info(METADATA).lastIndex() >= first + keptEntries,
+                "the restore has stalled");
         episode.await(stage.host(survivor).groups().stopReplica(METADATA));
         stage.runFor(episode.numbers.pick(0, 10, 40, 200, 3_000));
         if (episode.numbers.chance(60)) {
@@ -168,7 +172,8 @@ final class NamedTenants {
                 .forEach(episode::open);
         stage.runFor(4_000);
         if (mistake == Mistake.CREATION_BEFORE_ALL_HOSTS_HAVE_REPORTED) {
-            long history = Repair.historyOf(stage.host(survivor).leader(METADATA).term());
+            long history =
+                    Repair.historyOf(stage.host(survivor).leader(METADATA).term());
             byte[] open = ByteBuffer.allocate(9).put((byte) -8).putLong(history).array();
             episode.await(stage.host(survivor).propose(METADATA, open, Episode.TIMEOUT, Routing.FORWARD));
         }
@@ -184,13 +189,15 @@ final class NamedTenants {
         long oldId = episode.await(load.create(name, Episode.TIMEOUT));
         NameLoad.Export export = episode.await(load.export(name, Episode.TIMEOUT));
         stage.runFor(3_000);
-        String leader = episode.await(episode.host(1).groups().findLeader(oldId, Episode.TIMEOUT)).hostId();
+        String leader = episode.await(episode.host(1).groups().findLeader(oldId, Episode.TIMEOUT))
+                .hostId();
         cutOff(List.of(leader));
         stage.runFor(5_000);
         var unused = load.restore(name, oldId, export, Episode.TIMEOUT);
         stage.runFor(10_000);
         if (mistake == Mistake.SWITCH_BEFORE_THE_OLD_GROUP_HAS_STOPPED) {
-            String other = HOSTS.stream().filter(id -> !id.equals(leader)).findFirst().orElseThrow();
+            String other =
+                    HOSTS.stream().filter(id -> !id.equals(leader)).findFirst().orElseThrow();
             episode.await(stage.host(other).groups().forceDestroy(oldId, Episode.TIMEOUT));
         }
         stage.runFor(15_000);
@@ -199,7 +206,8 @@ final class NamedTenants {
 
     private void cutOff(List<String> side) {
         stage.partition(
-                new TreeSet<>(side), HOSTS.stream().filter(id -> !side.contains(id)).toList());
+                new TreeSet<>(side),
+                HOSTS.stream().filter(id -> !side.contains(id)).toList());
     }
 
     private void openAll() {
@@ -224,7 +232,8 @@ final class NamedTenants {
             }
         }
         for (int seconds = 0; !hasOnlyListedGroups(); seconds++) {
-            episode.require(seconds < 120, () -> "the hosts have other groups than " + list() + episode.describeHosts());
+            episode.require(
+                    seconds < 120, () -> "the hosts have other groups than " + list() + episode.describeHosts());
             stage.runFor(1_000);
         }
         names.forEach(NameHistory::check);
@@ -233,7 +242,8 @@ final class NamedTenants {
     private Map<String, List<Long>> list() {
         Map<String, List<Long>> listed = new TreeMap<>();
         episode.await(clients.get(0).list("", "", NamedGroups.MAX_PAGE, Episode.TIMEOUT))
-                .forEach(entry -> listed.computeIfAbsent(entry.name(), any -> new ArrayList<>()).add(entry.groupId()));
+                .forEach(entry -> listed.computeIfAbsent(entry.name(), any -> new ArrayList<>())
+                        .add(entry.groupId()));
         return listed;
     }
 
@@ -241,10 +251,16 @@ final class NamedTenants {
         Set<Long> listed = new TreeSet<>(List.of(METADATA));
         list().values().forEach(listed::addAll);
         Set<Long> stored = new TreeSet<>();
-        stage.hosts().values().forEach(host -> host.groups().recorded().stream().map(RecordedReplica::groupId).forEach(stored::add));
+        stage.hosts()
+                .values()
+                .forEach(host -> host.groups().recorded().stream()
+                        .map(RecordedReplica::groupId)
+                        .forEach(stored::add));
         return stored.equals(listed)
                 && listed.stream().allMatch(id -> isSteady(id, id == METADATA ? 3 : replicas))
-                && HOSTS.stream().allMatch(id -> stage.snapshots(id).names().stream().noneMatch(file -> file.startsWith("upload")));
+                && HOSTS.stream()
+                        .allMatch(id ->
+                                stage.snapshots(id).names().stream().noneMatch(file -> file.startsWith("upload")));
     }
 
     private boolean isSteady(long groupId, int voters) {
@@ -253,9 +269,10 @@ final class NamedTenants {
                 .filter(info -> info.groupId() == groupId && info.replicaRole() != ReplicaRole.REMOVED)
                 .toList();
         return copies.size() >= voters
-                && copies.stream().allMatch(info -> info.leader().isKnown()
-                        && !info.membership().isChanging()
-                        && info.membership().voters().size() == copies.size());
+                && copies.stream()
+                        .allMatch(info -> info.leader().isKnown()
+                                && !info.membership().isChanging()
+                                && info.membership().voters().size() == copies.size());
     }
 
     private <T> T pick(List<T> choices) {

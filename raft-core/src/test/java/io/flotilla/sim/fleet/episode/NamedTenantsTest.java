@@ -30,9 +30,11 @@ class NamedTenantsTest {
         System.out.println(SEEDS + " seeds of " + kind + " reached " + reached);
         if (SEEDS >= 20) {
             assertThat(reached).containsKeys("create", "export", "replace", "destroy", "destroy by id");
-            assertThat(reached).containsKeys(kind == Kind.NAMES_UNDER_FAULTS
-                    ? new String[] {"restore", "repetition", "lost disk"}
-                    : new String[] {"conflict"});
+            assertThat(reached)
+                    .containsKeys(
+                            kind == Kind.NAMES_UNDER_FAULTS
+                                    ? new String[] {"restore", "repetition", "lost disk"}
+                                    : new String[] {"conflict"});
         }
     }
 

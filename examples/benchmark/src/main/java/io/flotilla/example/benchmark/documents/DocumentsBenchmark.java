@@ -40,7 +40,7 @@ public final class DocumentsBenchmark {
                     case "space" -> MaintenanceRun.space(directory);
                     case "limit" -> MaintenanceRun.limit(directory);
                     case "names" -> NamesRun.measure(directory);
- case "puts" -> puts(hosts, 1);
+                    case "puts" -> puts(hosts, 1);
                     default -> puts(hosts, GROUPS);
                 };
                 System.out.println("{\"bench\":\"" + workload + "\"," + figures + "}");

@@ -36,7 +36,8 @@ final class NamesRun {
 
     private final ClusterClient client;
     private final NamedGroups tenants;
-    private final List<String> names = IntStream.range(0, GROUPS).mapToObj(NamesRun::nameOf).toList();
+    private final List<String> names =
+            IntStream.range(0, GROUPS).mapToObj(NamesRun::nameOf).toList();
     private final SplittableRandom random = new SplittableRandom(1);
     /** Calls to other groups than the restored one. */
     private final LongAdder failed = new LongAdder();
@@ -71,7 +72,8 @@ final class NamesRun {
     }
 
     private static Servers start(Path directory) throws IOException {
-        Servers servers = new Servers("names", NamesServer.class, directory, Servers.INITIAL.size()).withJvmFlags(List.of("-Xmx1g"));
+        Servers servers = new Servers("names", NamesServer.class, directory, Servers.INITIAL.size())
+                .withJvmFlags(List.of("-Xmx1g"));
         for (String id : Servers.INITIAL) {
             servers.start(id);
         }
@@ -87,13 +89,17 @@ final class NamesRun {
             return true;
         });
         long startNs = System.nanoTime();
-        client.call("h1", NamesServer.CREATE, new byte[byName ? 1 : 0], LONG_TIMEOUT).join();
+        client.call("h1", NamesServer.CREATE, new byte[byName ? 1 : 0], LONG_TIMEOUT)
+                .join();
         return GROUPS * 1e9 / (System.nanoTime() - startNs);
     }
 
     private String compareWrites() {
         long[] ids = new long[GROUPS];
-        IntStream.range(0, GROUPS).parallel().forEach(number -> ids[number] = tenants.idOf(names.get(number), TIMEOUT).join());
+        IntStream.range(0, GROUPS)
+                .parallel()
+                .forEach(number ->
+                        ids[number] = tenants.idOf(names.get(number), TIMEOUT).join());
         IntFunction<CompletableFuture<?>> named = number -> tenants.propose(names.get(number), put(), TIMEOUT);
         IntFunction<CompletableFuture<?>> numbered = number -> client.propose(ids[number], put(), TIMEOUT);
         writesPerSecond(named, 4 * SLICE_NS); // opens the sessions, and warms up
@@ -122,11 +128,14 @@ final class NamesRun {
     private String restore(Path file) {
         String name = names.get(0);
         for (int command = 0; command < FILL_COMMANDS; command++) {
-            tenants.propose(name, Filled.fill(command * 1_000L, 1_000, 1_000), TIMEOUT).join();
+            tenants.propose(name, Filled.fill(command * 1_000L, 1_000, 1_000), TIMEOUT)
+                    .join();
         }
         long bytes = tenants.export(name, file, LONG_TIMEOUT).join().bytes();
         long startNs = System.nanoTime();
-        CompletableFuture<Long> endNs = tenants.replace(name, tenants.idOf(name, TIMEOUT).join(), file, LONG_TIMEOUT).thenApply(id -> System.nanoTime());
+        CompletableFuture<Long> endNs = tenants.replace(
+                        name, tenants.idOf(name, TIMEOUT).join(), file, LONG_TIMEOUT)
+                .thenApply(id -> System.nanoTime());
         AtomicLong succeededNs = new AtomicLong(startNs);
         AtomicLong pauseNs = new AtomicLong();
         List<CompletableFuture<?>> calls = new ArrayList<>();
@@ -141,7 +150,8 @@ final class NamesRun {
                     .exceptionally(inFlightAtTheSwitch -> null));
         }
         calls.forEach(CompletableFuture::join);
-        return "\"restored_mb\":" + bytes / 1_000_000 + ",\"restore_ms\":" + (endNs.join() - startNs) / 1_000_000 + ",\"pause_ms\":" + pauseNs.get() / 1_000_000;
+        return "\"restored_mb\":" + bytes / 1_000_000 + ",\"restore_ms\":" + (endNs.join() - startNs) / 1_000_000
+                + ",\"pause_ms\":" + pauseNs.get() / 1_000_000;
     }
 
     private CompletableFuture<?> countFailure(CompletableFuture<?> call) {

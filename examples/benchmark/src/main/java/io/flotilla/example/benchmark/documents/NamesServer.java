@@ -29,7 +29,11 @@ public final class NamesServer {
                         .groups(0)
                         .start()) {
             NodeHost host = server.host();
-            host.calls().register(CREATE, ClientAccess.Role.ADMIN, request -> CompletableFuture.supplyAsync(() -> createAll(host, request.length > 0)));
+            host.calls()
+                    .register(
+                            CREATE,
+                            ClientAccess.Role.ADMIN,
+                            request -> CompletableFuture.supplyAsync(() -> createAll(host, request.length > 0)));
             server.awaitShutdown();
         }
     }

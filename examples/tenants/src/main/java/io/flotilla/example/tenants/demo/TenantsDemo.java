@@ -97,7 +97,8 @@ public final class TenantsDemo {
         List<String> exported = List.copyOf(notesOf(RESTORED));
         addNote(RESTORED).join(); // the restore discards this note
 
-        tenants.replace(RESTORED, tenants.idOf(RESTORED, TIMEOUT).join(), file, TIMEOUT).join();
+        tenants.replace(RESTORED, tenants.idOf(RESTORED, TIMEOUT).join(), file, TIMEOUT)
+                .join();
         tenants.restore(COPY, file, TIMEOUT).join();
         for (String name : List.of(RESTORED, COPY)) {
             expected.put(name, new CopyOnWriteArrayList<>(exported));
@@ -106,7 +107,9 @@ public final class TenantsDemo {
     }
 
     private void write() {
-        List<String> others = NAMES.stream().filter(name -> !name.equals(DROPPED) && !name.equals(RESTORED)).toList();
+        List<String> others = NAMES.stream()
+                .filter(name -> !name.equals(DROPPED) && !name.equals(RESTORED))
+                .toList();
         while (writing) {
             forAll(others, this::addNote);
             rounds.release();
@@ -138,7 +141,8 @@ public final class TenantsDemo {
     private void awaitHealthy() {
         Hosts.retry(() -> {
             var status = admin.status(TIMEOUT);
-            return require(status.isHealthy() && status.servers().size() == Servers.INITIAL.size(), "the cluster is healthy");
+            return require(
+                    status.isHealthy() && status.servers().size() == Servers.INITIAL.size(), "the cluster is healthy");
         });
     }
 
@@ -150,14 +154,19 @@ public final class TenantsDemo {
     }
 
     private boolean audit() {
-        List<NamedGroups.Entry> listed = tenants.list("", "", NamedGroups.MAX_PAGE, TIMEOUT).join();
-        long wrong = expected.keySet().stream().filter(name -> !hasExpectedNotes(name)).count();
+        List<NamedGroups.Entry> listed =
+                tenants.list("", "", NamedGroups.MAX_PAGE, TIMEOUT).join();
+        long wrong = expected.keySet().stream()
+                .filter(name -> !hasExpectedNotes(name))
+                .count();
         System.out.printf("{\"tenants\":%s,\"acked\":%s,\"wrong_tenants\":%s}%n", listed.size(), acked, wrong);
         return wrong == 0 && listed.size() == expected.size();
     }
 
     private boolean hasExpectedNotes(String name) {
-        byte[] found = Objects.requireNonNull(tenants.query(name, "note".getBytes(UTF_8), TIMEOUT).join());
-        return new String(found, UTF_8).equals(notesOf(name).stream().collect(Collectors.joining("\",\"", "[\"", "\"]")));
+        byte[] found = Objects.requireNonNull(
+                tenants.query(name, "note".getBytes(UTF_8), TIMEOUT).join());
+        return new String(found, UTF_8)
+                .equals(notesOf(name).stream().collect(Collectors.joining("\",\"", "[\"", "\"]")));
     }
 }
