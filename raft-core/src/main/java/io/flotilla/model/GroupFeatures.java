@@ -59,8 +59,8 @@ public record GroupFeatures(
     public static final GroupFeatures NONE = new GroupFeatures(0, 0, false);
 
     /**
-     * @throws IllegalArgumentException if {@code leaseMs} is out of range, {@code applicationVersion} is negative, or that
-     *     version or the name lacks its feature bit
+     * @throws IllegalArgumentException if {@code leaseMs} is out of range, {@code applicationVersion} is negative, or
+     *     that     version or the name lacks its feature bit
      */
     public GroupFeatures {
         if (leaseMs < 0 || leaseMs > MAX_LEASE_MS) {

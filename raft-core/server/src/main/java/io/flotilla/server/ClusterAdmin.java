@@ -377,8 +377,8 @@ public final class ClusterAdmin {
     }
 
     /**
-     * Returns the name of each {@linkplain NamedGroups named group} by its id. It needs the administrator's role, unless
-     * none of these groups can have a name.
+     * Returns the name of each {@linkplain NamedGroups named group} by its id. It needs the administrator's role,
+     * unless none of these groups can have a name.
      *
      * @param timeout for each page of 1,000 names
      */

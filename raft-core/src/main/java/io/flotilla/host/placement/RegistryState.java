@@ -48,7 +48,7 @@ final class RegistryState {
     /** Allows creations. */
     static final byte OPEN = -6;
 
-    /** Records the names that a host has reported, as entries of {@link NameServices#ENTRY}. Begins the use of names. */
+    /** Records a host's reported names, as entries of {@link NameServices#ENTRY}. Begins the use of names. */
     static final byte ADD_NAMES = -7;
     /** Records that all hosts have reported their names. The argument is the history in which they were asked. */
     static final byte OPEN_NAMES = -8;
