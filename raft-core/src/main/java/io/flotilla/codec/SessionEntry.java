@@ -21,6 +21,8 @@ public final class SessionEntry {
     public static final byte COMMAND = 2;
     public static final byte CLOSE = 3;
     public static final int HEADER_LENGTH = 27;
+    /** A leader closes a managed session only after it has been unused for at least this long: 30 minutes. */
+    public static final long MANAGED_IDLE_NS = 30 * 60_000_000_000L;
 
     private static final int ID_OFFSET = 1;
     private static final int TOKEN_OFFSET = 9;

@@ -17,7 +17,6 @@ import java.util.concurrent.TimeUnit;
  * the closing entry is proposed: whether a command runs still depends on the log alone. Owned by the step worker.
  */
 final class SessionExpiry {
-    private static final long PERIOD_NS = TimeUnit.MINUTES.toNanos(30);
     private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(30);
 
     private long periodStartNs;
@@ -31,7 +30,7 @@ final class SessionExpiry {
 
     /** A follower keeps its period, so a new leader need not wait for one. */
     boolean isDue(RaftNode raft, long nowNs) {
-        return nowNs - periodStartNs >= PERIOD_NS && raft.role() == RoleKind.LEADER;
+        return nowNs - periodStartNs >= SessionEntry.MANAGED_IDLE_NS && raft.role() == RoleKind.LEADER;
     }
 
     /**

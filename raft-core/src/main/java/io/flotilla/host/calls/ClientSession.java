@@ -36,6 +36,8 @@ final class ClientSession implements Session {
 
     private static final int LATENCY_SAMPLES = 16;
     private static final long USE_PRECISION_NS = 100_000_000L;
+    /** Leaves a command a minute to reach the log before the leader may close the session. */
+    private static final long MAX_IDLE_NS = SessionEntry.MANAGED_IDLE_NS - 60_000_000_000L;
 
     private final RequestPort requests;
     private final long groupId;
@@ -138,15 +140,12 @@ final class ClientSession implements Session {
         if (payload.length > requests.limits().maxSessionBytes()) {
             throw MessageLimits.tooBig(payload.length, requests.limits().maxSessionBytes());
         }
-        if (closed) {
-            throw new FlotillaException.SessionExpired(
-                    Outcome.NOT_APPLIED,
-                    "session " + id + " of group " + groupId + " is closed or was evicted; open a new one");
-        }
+        requireOpen();
         byte[] entry = state == IN_FLIGHT && RequestPort.isLarge(payload.length)
                 ? requests.copyLarge(groupId, payload.length, () -> encode(payload))
                 : encode(payload);
         synchronized (lock) {
+            requireOpen(); // no command may start in a session that was dropped meanwhile
             if ((!isNext && (queue != null || order.holdsCommands())) || !advanceWindow()) {
                 return null;
             }
@@ -157,6 +156,14 @@ final class ClientSession implements Session {
             SessionEntry.putSequence(entry, next++, lowest);
         }
         return entry;
+    }
+
+    private void requireOpen() {
+        if (closed) {
+            throw new FlotillaException.SessionExpired(
+                    Outcome.NOT_APPLIED,
+                    "session " + id + " of group " + groupId + " is closed or was evicted; open a new one");
+        }
     }
 
     /** Moves the start of the window past the commands that have ended. Returns whether another one fits. */
@@ -217,6 +224,20 @@ final class ClientSession implements Session {
         synchronized (lock) {
             return LongStream.range(lowest, next).anyMatch(sequence -> states[slot(sequence)] == IN_FLIGHT)
                     || (returning != null && !returning.stream().allMatch(SessionProposal::isCancelled));
+        }
+    }
+
+    /**
+     * Stops using a managed session that its leader may have closed. A command that had to be repeated in it could not
+     * learn whether its first attempt was applied.
+     */
+    void dropIfIdle(long nowNs) {
+        if (nowNs - usedNs >= MAX_IDLE_NS) {
+            synchronized (lock) {
+                if (!hasUnreturned()) {
+                    closed = true;
+                }
+            }
         }
     }
 

@@ -184,7 +184,7 @@ public final class HostSessions implements ManagedSessions {
             if (isDone()) {
                 return;
             }
-            ClientSession open = forProposals.find(groupId);
+            ClientSession open = forProposals.findForCall(groupId, nowNs);
             SessionProposal proposal;
             try {
                 proposal = open == null ? null : tryNewProposal(open, payload, false);

@@ -127,9 +127,18 @@ final class SessionPool {
         this.alarm = new Alarm(requests, this::onAlarm);
     }
 
-    /** Returns the group's session; null if none is open. */
+    /** Returns the group's session; null if none is open, or its leader may have closed it as unused. */
     @Nullable
-    ClientSession find(long groupId) {
+    ClientSession findForCall(long groupId, long nowNs) {
+        ClientSession session = find(groupId);
+        if (session != null && isManaged) {
+            session.dropIfIdle(nowNs);
+        }
+        return session == null || session.isClosed() ? null : session;
+    }
+
+    /** Returns the group's session; null if none is open. */
+    private @Nullable ClientSession find(long groupId) {
         ClientSession session = sessions.get(groupId);
         return session == null || session.isClosed() ? null : session;
     }
@@ -157,7 +166,7 @@ final class SessionPool {
      */
     CompletableFuture<ClientSession> get(long groupId, int payloadBytes, long deadlineNs) {
         long nowNs = requests.nowNs();
-        ClientSession open = find(groupId);
+        ClientSession open = findForCall(groupId, nowNs);
         if (open != null && requests.refusal(deadlineNs - nowNs) == null) {
             return CompletableFuture.completedFuture(open);
         }

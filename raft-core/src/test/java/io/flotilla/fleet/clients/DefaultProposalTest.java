@@ -233,6 +233,19 @@ class DefaultProposalTest {
     }
 
     @Test
+    void commandsMoveToANewSessionInTheirOrder() {
+        GroupCaller caller = start(Caller.FOLLOWER);
+        writeFor(caller, 4);
+        assertAllAppliedOnceInOrder();
+        IntStream.range(0, Limits.MAX_SESSIONS) // evicts the caller's session
+                .mapToObj(i -> fleet.host(1).openSession(1, TIMEOUT))
+                .toList()
+                .forEach(fleet::await);
+        writeFor(caller, 100);
+        assertAllAppliedOnceInOrder();
+    }
+
+    @Test
     void firstWriteNeedsOnlyAQuorum() {
         fleet.crash(3);
         writeFor(start(Caller.FOLLOWER), 10);

@@ -14,6 +14,8 @@ import io.flotilla.sim.Stage;
 import java.lang.reflect.Field;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A leader closes the managed sessions that have long been unused. */
 class SessionExpiryTest {
@@ -48,9 +50,9 @@ class SessionExpiryTest {
         Session own = fleet.await(fleet.host(2).openSession(1, TIMEOUT));
         SessionCommand prepared = fleet.await(fleet.host(2).sessions().prepare(1, COMMAND, TIMEOUT));
         write(2);
-        for (int i = 0; i < 3; i++) {
+        for (int i = 0; i < 6; i++) {
             write(1);
-            stage.sleep(31 * MINUTE_MS);
+            stage.sleep(16 * MINUTE_MS);
         }
         write(1);
         assertThat(sessions()).isEqualTo(3);
@@ -59,6 +61,33 @@ class SessionExpiryTest {
         assertThat(fleet.await(own.propose(COMMAND, TIMEOUT)).value()).isEqualTo(++count);
         assertThat(fleet.await(fleet.host(3).propose(prepared, TIMEOUT)).value())
                 .isEqualTo(++count);
+    }
+
+    /** A repetition in the closed session could not tell whether the first attempt was applied. */
+    @Test
+    void firstWriteAfterALongIdleTimeSurvivesAFailover() {
+        write(2);
+        for (int i = 0; i < 2; i++) {
+            stage.sleep(31 * MINUTE_MS);
+            write(1);
+        }
+        stage.runFor(200);
+        stage.world().hosts().get(0).pause(20_000_000_000L);
+
+        write(2);
+    }
+
+    /** Each write opens another session. */
+    @ParameterizedTest
+    @ValueSource(ints = {29, 31, 59})
+    void sessionsOfRareWritersDoNotPileUp(int minutes) throws ReflectiveOperationException {
+        for (int round = 0; round < 12; round++) {
+            for (int host = 1; host <= 3; host++) {
+                write(host);
+            }
+            assertThat(sessions()).isLessThanOrEqualTo(12);
+            stage.sleep(minutes * MINUTE_MS);
+        }
     }
 
     @Test
