@@ -11,6 +11,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 
@@ -80,16 +81,16 @@ final class NameChanges {
         long groupId = pending.groupId();
         return host.calls()
                 .membershipOnLeader(groupId, names.timeout())
-                .handle((entry, cause) ->
-                        cause == null ? checkCopies(pending, entry.membership()) : checkImport(pending))
-                .thenCompose(step -> step)
-                .handle((done, cause) -> {
+                .handle((entry, cause) -> Optional.ofNullable(entry))
+                .thenCompose(entry ->
+                        entry.isPresent() ? checkCopies(pending, entry.get().membership()) : checkImport(pending))
+                .exceptionally(cause -> false)
+                .thenCompose(done -> {
                     progress.putIfAbsent(groupId, new Seen(0, host.requests().nowNs()));
                     return stalledNs(groupId) >= MAX_STALL_NS
                             ? command(RegistryState.ABORT_RESTORE, groupId)
                             : CompletableFuture.completedFuture(true);
-                })
-                .thenCompose(step -> step);
+                });
     }
 
     /** A host that has neither the import nor the replica has lost the upload, so the group can never start. */

@@ -75,7 +75,7 @@ public final class HandOverPauses implements LeaderCalls {
 
     /** When a service that stops gives up its wait; the maximum while it runs. */
     private volatile long stopAtMs = Long.MAX_VALUE;
-    /** The pause of all groups in a stop. No leadership moves until it ends, so they have their last moment together. */
+    /** The pause of all groups in a stop. No leadership moves until it ends, so they share their last moment. */
     private volatile Pause stopPause = NONE;
 
     public HandOverPauses(Duration longestWait, ShardScheduler scheduler) {

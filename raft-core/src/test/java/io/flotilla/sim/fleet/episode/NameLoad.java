@@ -130,7 +130,9 @@ final class NameLoad {
     private void repeatLater(CompletableFuture<?> call, Supplier<CompletableFuture<?>> again) {
         onFailure(call, failure -> {
             if (failure instanceof FlotillaException.DeadlineExceeded) {
-                repetitions.add(again::get);
+                repetitions.add(() -> {
+                    var unused = again.get();
+                });
             }
         });
     }

@@ -177,7 +177,9 @@ final class NamedTenants {
             byte[] open = ByteBuffer.allocate(9).put((byte) -8).putLong(history).array();
             episode.await(stage.host(survivor).propose(METADATA, open, Episode.TIMEOUT, Routing.FORWARD));
         }
-        names.forEach(name -> load.create(name, Duration.ofSeconds(3)));
+        for (String name : names) {
+            var unused = load.create(name, Duration.ofSeconds(3));
+        }
         stage.runFor(episode.numbers.pick(4_000, 15_000));
         openAll();
         load.reached.merge("repair after " + keptEntries + " entries", 1, Integer::sum);
