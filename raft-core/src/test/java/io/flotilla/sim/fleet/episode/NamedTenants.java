@@ -177,8 +177,8 @@ final class NamedTenants {
             byte[] open = ByteBuffer.allocate(9).put((byte) -8).putLong(history).array();
             episode.await(stage.host(survivor).propose(METADATA, open, Episode.TIMEOUT, Routing.FORWARD));
         }
-        for (String name : names) {
-            var unused = load.create(name, Duration.ofSeconds(3));
+        for (NameHistory name : names) {
+            var _ = load.create(name, Duration.ofSeconds(3));
         }
         stage.runFor(episode.numbers.pick(4_000, 15_000));
         openAll();
