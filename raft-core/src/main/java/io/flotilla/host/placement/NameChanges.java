@@ -23,8 +23,8 @@ final class NameChanges {
     /** A restore without progress for this long is aborted. */
     private static final long MAX_STALL_NS = 600_000_000_000L;
 
-    /** @param signature changes while the group makes progress */
-    private record Seen(long signature, long sinceNs) {}
+    /** @param furthest the highest progress so far, so that an attempt that fails again and again counts once */
+    private record Seen(long furthest, long sinceNs) {}
 
     private final NameRequests names;
     private final PlacementContext host;
@@ -136,9 +136,9 @@ final class NameChanges {
                 config.hosts().values().stream().filter(each -> !each.leaving()).count());
     }
 
-    private void onProgress(long groupId, long signature) {
-        Seen now = new Seen(signature, host.requests().nowNs());
-        progress.merge(groupId, now, (before, next) -> before.signature == signature ? before : next);
+    private void onProgress(long groupId, long reached) {
+        Seen now = new Seen(reached, host.requests().nowNs());
+        progress.merge(groupId, now, (before, next) -> before.furthest >= reached ? before : next);
     }
 
     private CompletableFuture<Boolean> command(byte operation, long groupId) {

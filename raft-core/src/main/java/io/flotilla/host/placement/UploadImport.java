@@ -44,6 +44,7 @@ final class UploadImport {
     private final Membership members;
 
     private volatile SnapshotMeter meter = new SnapshotMeter();
+    private volatile long earlierBytes;
     private volatile long groupUid;
 
     UploadImport(PlacementContext host, RegistryRequests registry, String fileName, NameServices.Import call) {
@@ -58,7 +59,7 @@ final class UploadImport {
     }
 
     long progress() {
-        return meter.bytes();
+        return earlierBytes + meter.bytes();
     }
 
     void start() {
@@ -73,7 +74,9 @@ final class UploadImport {
     private CompletableFuture<@Nullable Void> blocking(Consumer<SnapshotImport.Source> step) {
         StartQueue queue = host.lifecycle().restarts.newQueue();
         CompletableFuture<@Nullable Void> done = queue.add(measured -> {
+            long readBytes = progress();
             meter = measured;
+            earlierBytes = readBytes;
             step.accept(new SnapshotImport.Source("the file", () -> measured.open(host.snapshots(), fileName)));
         });
         queue.submit();

@@ -25,9 +25,12 @@ final class Uploads {
      * What a host has of a group that is being restored.
      *
      * @param exists whether it has an import in progress, a replica, or the tombstone of one
-     * @param progress changes while the copy grows
+     * @param progress the bytes of the copy so far, or {@link #COMPLETE}
      */
     record Copy(boolean exists, boolean isApplied, long progress) {
+        /** More than any bytes, and small enough to be summed over all members. */
+        static final long COMPLETE = 1L << 50;
+
         static final Copy NONE = new Copy(false, false, 0);
     }
 
@@ -178,7 +181,8 @@ final class Uploads {
         if (handle == null) {
             return new Copy(host.catalog().uidOf(groupId) != 0, false, 0);
         }
-        long applied = handle.machine().appliedIndex();
-        return new Copy(true, applied > 0 && handle.status().isActive(), applied + handle.fetchedBytes());
+        boolean isApplied =
+                handle.machine().appliedIndex() > 0 && handle.status().isActive();
+        return new Copy(true, isApplied, isApplied ? Copy.COMPLETE : handle.fetchedBytes());
     }
 }

@@ -11,6 +11,7 @@ import io.flotilla.Outcome;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.placement.Placement;
 import io.flotilla.sim.ClientProcess;
+import io.flotilla.statemachine.StateMachineFactory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -169,6 +170,24 @@ class NamedRestoresTest {
         hosts.failure(restored);
         hosts.stage.runFor(580_000);
         assertThat(replaced).isNotDone();
+
+        assertRefused(replaced, FlotillaException.Unavailable.class);
+        hosts.until(() -> hosts.storedGroups().equals(List.of(oldId)));
+        assertThat(hosts.words("acme")).containsExactly("a", "b");
+    }
+
+    @Test
+    void restoreIsAbortedWhileAHostFailsToOpenOneReplicaAfterAnother() {
+        start(3, 3);
+        hosts.machines = host -> StateMachineFactory.inMemory((group, replica) -> {
+            if (replica == 1) {
+                return new Tenant(group);
+            }
+            throw new IllegalStateException("no file handles");
+        });
+
+        CompletableFuture<Long> replaced = tenants.replace("acme", oldId, file, Duration.ofMinutes(15));
+        hosts.stage.runFor(600_000);
 
         assertRefused(replaced, FlotillaException.Unavailable.class);
         hosts.until(() -> hosts.storedGroups().equals(List.of(oldId)));

@@ -47,7 +47,7 @@ public final class Tenant implements StateMachine {
     private final long groupId;
     private final List<String> words = new ArrayList<>();
 
-    private Tenant(long groupId) {
+    Tenant(long groupId) {
         this.groupId = groupId;
     }
 
