@@ -71,6 +71,7 @@ public final class OfflineImport {
                     new MembershipEntry(1, 1, founding.foundingMembership()));
             return SnapshotImport.write(
                     header,
+                    "",
                     writer -> {
                         data.content().writeTo(writer);
                         return writer.finish();

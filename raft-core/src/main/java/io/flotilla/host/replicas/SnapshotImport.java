@@ -89,7 +89,11 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long te
                         file + " is a snapshot of group " + header.groupId() + ", not of group " + founding.groupId(),
                         null);
             }
-            return write(header, writer -> writer.finishAs(reader), storage, deployment, founding, members);
+            // A running host's registry knows the group by the name of its members, whatever id the file has.
+            String groupName = (anyGroup ? members : header.membership().membership())
+                    .features()
+                    .name();
+            return write(header, groupName, writer -> writer.finishAs(reader), storage, deployment, founding, members);
         } catch (IOException e) {
             throw unreadableError(file, e);
         }
@@ -170,13 +174,9 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long te
         return header.membership().membership().features().applicationVersion();
     }
 
-    /** An initial membership is always entry 1 of term 1. A group under another id does not take the file's name. */
-    private static MembershipEntry firstEntry(Membership members, SnapshotHeader was, long groupId) {
-        GroupFeatures own = members.features();
-        String name = was.groupId() == groupId
-                ? was.membership().membership().features().name()
-                : own.name();
-        int version = Math.max(own.applicationVersion(), versionOf(was));
+    /** An initial membership is always entry 1 of term 1. */
+    private static MembershipEntry firstEntry(Membership members, SnapshotHeader was, String name) {
+        int version = Math.max(members.features().applicationVersion(), versionOf(was));
         return new MembershipEntry(1, 1, members.withFeatures(GroupFeatures.initial(name, version)));
     }
 
@@ -192,6 +192,7 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long te
     /** Writes the first snapshot of a new group, at the index and term of {@code was}. */
     public static SnapshotImport write(
             SnapshotHeader was,
+            String groupName,
             Body body,
             SnapshotStorage storage,
             String deployment,
@@ -206,7 +207,7 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long te
                 was.term(),
                 was.commandIndex(),
                 was.kindCode(),
-                firstEntry(members, was, groupId));
+                firstEntry(members, was, groupName));
         String name = groupId + "-" + founding.replicaId() + "-" + was.index()
                 + (was.kindCode() == StateMachineKind.ON_DISK.code() ? SnapshotRecord.TRANSFER_SUFFIX : "");
         long length;

@@ -218,6 +218,22 @@ class NamedRestoresTest {
     }
 
     @Test
+    void importIntoAnotherClusterTakesNoNameUnderTheSameIdEither() {
+        start(3, 3);
+        hosts.close();
+        hosts = new NamedHosts(3, 3);
+        long ownId = hosts.await(NamedGroups.of(hosts.host(2)).create("acme", TIMEOUT));
+        hosts.host(1).groups().importSnapshot(GroupConfig.founding(oldId, 1, Map.of(1L, "h1")), file, Tenant.FACTORY);
+        hosts.until(() -> hosts.hostsOf(oldId).size() == 3);
+
+        hosts.catalog.repair("h1");
+        List.of(1, 2, 3).forEach(hosts::start);
+
+        assertThat(hosts.await(hosts.tenants.list("", "", 10, TIMEOUT)))
+                .containsExactly(new NamedGroups.Entry("acme", ownId));
+    }
+
+    @Test
     void namesThatARepairHasLostReturnOnceAllHostsHaveReported() {
         hosts = new NamedHosts(5, 3);
         tenants = hosts.tenants;
