@@ -87,6 +87,10 @@ final class ExportCall {
                 transfer, () -> new Transfer("", calls.random().getAsLong()));
         return calls.call(NameServices.EXPORT, new NameServices.Export(asked, found), deadline)
                 .thenCompose(answer -> {
+                    if (!answer.failure().isEmpty()) {
+                        throw giveUp(new FlotillaException.SnapshotFailed(
+                                "host " + answer.host() + " cannot export the group: " + answer.failure(), null));
+                    }
                     Transfer open = new Transfer(answer.host(), asked.key());
                     transfer = open;
                     SnapshotInfo snapshot = answer.snapshot();

@@ -75,8 +75,11 @@ public final class NameServices {
     /** @param transfer has no host in the first call, which goes to the group's leader */
     public record Export(Transfer transfer, long groupId) {}
 
-    /** @param snapshot has the index 0 until it is ready */
-    public record Exported(String host, SnapshotInfo snapshot) {}
+    /**
+     * @param snapshot has the index 0 until it is ready
+     * @param failure empty unless the host cannot take the snapshot
+     */
+    public record Exported(String host, SnapshotInfo snapshot, String failure) {}
 
     /** @param offset negative to end the export */
     public record Read(Transfer transfer, long offset) {}
@@ -178,9 +181,12 @@ public final class NameServices {
                                     each.snapshot.groupId(),
                                     each.snapshot.index(),
                                     each.snapshot.term(),
-                                    each.snapshot.bytes())),
+                                    each.snapshot.bytes()),
+                            each.failure.getBytes(UTF_8)),
                     in -> new Exported(
-                            text(in), new SnapshotInfo(in.getLong(), in.getLong(), in.getLong(), in.getLong(), true))));
+                            text(in),
+                            new SnapshotInfo(in.getLong(), in.getLong(), in.getLong(), in.getLong(), true),
+                            UTF_8.decode(in).toString())));
 
     /** Answers a chunk of an export. */
     public static final HostService<Read, byte[]> READ = new HostService<>(

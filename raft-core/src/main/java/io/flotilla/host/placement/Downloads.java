@@ -62,15 +62,22 @@ final class Downloads {
         }
         CompletableFuture<OpenSnapshot> snapshot = open.open(key, () -> start(groupId)).snapshot;
         String self = host.network().hostId();
+        SnapshotInfo none = new SnapshotInfo(groupId, 0, 0, 0);
         if (!snapshot.isDone()) {
-            return CompletableFuture.completedFuture(new Exported(self, new SnapshotInfo(groupId, 0, 0, 0)));
+            return CompletableFuture.completedFuture(new Exported(self, none, ""));
         }
         return snapshot.handle((opened, cause) -> {
             if (cause != null) {
                 open.end(key);
-                throw unavailable(Futures.toFlotillaException(cause).getMessage());
+                FlotillaException failure = Futures.toFlotillaException(cause);
+                // An election cures a missing quorum, but not a full disk or a state machine that throws.
+                if (failure instanceof FlotillaException.SnapshotFailed
+                        && !(failure.getCause() instanceof FlotillaException.NoLeader)) {
+                    return new Exported(self, none, String.valueOf(failure.getMessage()));
+                }
+                throw unavailable(failure.getMessage());
             }
-            return new Exported(self, opened.info());
+            return new Exported(self, opened.info(), "");
         });
     }
 

@@ -118,6 +118,15 @@ class NamedRestoresTest {
     }
 
     @Test
+    void exportEndsWithTheFailureOfItsSnapshot() {
+        start(3, 3);
+        hosts.stage.hosts().keySet().forEach(host -> hosts.stage.snapshots(host).setFull(true));
+
+        assertThat(assertRefused(tenants.export("acme", file, TIMEOUT), FlotillaException.SnapshotFailed.class))
+                .hasMessageContaining("cannot export the group");
+    }
+
+    @Test
     void oldGroupServesUntilTheNewOneHasAllCopiesWithoutItsCaller() {
         start(3, 3);
         hosts.stage.crash("h3");
