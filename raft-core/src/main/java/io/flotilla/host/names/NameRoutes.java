@@ -46,6 +46,8 @@ final class NameRoutes {
         volatile long lastCommandGroup;
         /** The last group that a call could not reach. */
         long doubtedId;
+        /** The name's last group, unless it is known to have ended. Calls try it again while lookups fail. */
+        long knownId;
         /** Whether a lookup is running or due, or its calls are being sent. */
         boolean resolving;
 
@@ -83,7 +85,7 @@ final class NameRoutes {
             } else if (isCommand && route.lastCommand > number && route.lastCommandGroup == groupId && isRepeated) {
                 completeExceptionally(new FlotillaException.Unavailable(
                         Outcome.NOT_APPLIED,
-                        "the group of \"" + route.name + "\" has changed, and a later command has passed this one",
+                        "a later command for \"" + route.name + "\" may have passed this one while it was repeated",
                         null));
                 return;
             } else if (isCommand) {
@@ -103,7 +105,7 @@ final class NameRoutes {
             boolean isGone = failure instanceof FlotillaException.GroupDestroyed
                     || failure instanceof FlotillaException.UnknownGroup;
             if (isGone) {
-                forget(route, groupId);
+                forget(route, groupId, failure instanceof FlotillaException.GroupDestroyed);
             }
             if (isGone && (!isCommand || failure.outcome() == Outcome.NOT_APPLIED)) {
                 isRepeated = true;
@@ -154,6 +156,7 @@ final class NameRoutes {
         synchronized (this) {
             if (!route.resolving && route.waiting.isEmpty()) {
                 route.groupId = groupId;
+                route.knownId = groupId;
             }
         }
     }
@@ -162,11 +165,14 @@ final class NameRoutes {
     void forget(String name, long groupId) {
         Route route = routes.get(name);
         if (route != null) {
-            forget(route, groupId);
+            forget(route, groupId, true);
         }
     }
 
-    private synchronized void forget(Route route, long groupId) {
+    private synchronized void forget(Route route, long groupId, boolean hasEnded) {
+        if (hasEnded && route.knownId == groupId) {
+            route.knownId = 0;
+        }
         route.doubtedId = groupId;
         if (route.groupId == groupId) {
             route.groupId = 0;
@@ -236,7 +242,7 @@ final class NameRoutes {
     }
 
     private void dropIfUnused(Route route) {
-        if (!route.resolving && route.groupId == 0) {
+        if (!route.resolving && route.knownId == 0) {
             routes.remove(route.name, route);
         }
     }
@@ -261,6 +267,7 @@ final class NameRoutes {
                     if (cause != null) {
                         onLookupFailure(route, Futures.toFlotillaException(cause));
                     } else if (groupId == 0) {
+                        forget(route, doubtedId, true);
                         failWaiting(route, lastCall, NameRules.absent(route.name));
                         lookUp(route);
                     } else if (groupId == doubtedId) { // the group runs, but this caller may still not reach it
@@ -281,7 +288,19 @@ final class NameRoutes {
         synchronized (this) {
             route.problem = String.valueOf(failure.getMessage());
         }
-        pause(route, () -> lookUp(route));
+        pause(route, () -> retryKnown(route));
+    }
+
+    private void retryKnown(Route route) {
+        long knownId;
+        synchronized (this) {
+            knownId = route.knownId;
+        }
+        if (knownId == 0) {
+            lookUp(route);
+        } else {
+            sendWaiting(route, knownId);
+        }
     }
 
     private void pause(Route route, Runnable then) {
@@ -302,6 +321,7 @@ final class NameRoutes {
         synchronized (this) {
             route.failedLookups = groupId == route.doubtedId ? route.failedLookups : 0;
             route.doubtedId = 0;
+            route.knownId = groupId;
         }
         for (Call<?> next = takeNext(route, groupId); next != null; next = takeNext(route, groupId)) {
             next.send(groupId);

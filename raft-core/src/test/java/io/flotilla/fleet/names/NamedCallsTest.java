@@ -97,6 +97,27 @@ class NamedCallsTest {
     }
 
     @Test
+    void knownNameOutlastsAnOutageOfItsGroupWithoutTheCatalog() {
+        try (NamedHosts five = new NamedHosts(5, 1)) {
+            String holder = five.hostsOf(five.create("known", "a")).get(0);
+            List<String> others = five.catalog.members().stream()
+                    .filter(host -> !host.equals(holder))
+                    .toList();
+            NamedGroups caller = NamedGroups.of(five.stage.host(others.get(0)));
+            five.await(caller.idOf("known", TIMEOUT));
+            others.forEach(host -> five.await(five.stage.host(host).groups().stopReplica(Placement.METADATA_GROUP)));
+            five.stage.crash(holder);
+            five.failure(caller.query("known", word(""), Duration.ofSeconds(10)));
+            five.stage.runFor(10_000);
+
+            five.open(holder);
+
+            five.await(caller.propose("known", word("b"), TIMEOUT));
+            assertThat(five.words("known")).containsExactly("a", "b");
+        }
+    }
+
+    @Test
     void callersThatCreateOneNameAtOnceGetOneGroup() {
         List<CompletableFuture<Long>> created = IntStream.range(0, 9)
                 .mapToObj(i -> NamedGroups.of(hosts.host(1 + i % 3)).create("acme", TIMEOUT))
