@@ -110,6 +110,12 @@ final class NameRoutes {
             if (isGone && (!isCommand || failure.outcome() == Outcome.NOT_APPLIED)) {
                 isRepeated = true;
                 sendOrHold(this);
+            } else if (isGone) { // its own error would call the name destroyed, which may have another group
+                completeExceptionally(new FlotillaException.Unavailable(
+                        failure.outcome(),
+                        "the group of \"" + route.name + "\" has ended while the command was in flight; read the"
+                                + " name's state before you repeat it",
+                        failure));
             } else {
                 completeExceptionally(failure);
             }

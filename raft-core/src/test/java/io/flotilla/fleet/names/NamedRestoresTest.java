@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -64,6 +65,31 @@ class NamedRestoresTest {
         assertRefused(tenants.restore("acme", file, TIMEOUT), FlotillaException.InvalidRequest.class);
         assertThat(hosts.words("acme")).containsExactly("a", "c");
         hosts.until(() -> hosts.storedGroups().equals(List.of(newId)));
+    }
+
+    @Test
+    void commandsKeepTheirOrderThroughASwitchAndFailOnlyAsUnavailable() {
+        start(3, 3);
+        hosts.stage.setDelays(40);
+        CompletableFuture<Long> replaced = tenants.replace("acme", oldId, file, TIMEOUT);
+        List<CompletableFuture<?>> commands = new ArrayList<>();
+        for (int i = 1_000; i < 1_500; i++) {
+            commands.add(tenants.propose("acme", word(String.valueOf(i)), TIMEOUT));
+            hosts.stage.runFor(10);
+        }
+        hosts.await(replaced);
+        hosts.until(() -> commands.stream().allMatch(CompletableFuture::isDone));
+
+        assertThat(commands)
+                .filteredOn(CompletableFuture::isCompletedExceptionally)
+                .extracting(hosts::failure)
+                .isNotEmpty()
+                .hasOnlyElementsOfType(FlotillaException.Unavailable.class);
+        List<String> words = hosts.words("acme");
+        assertThat(words.subList(1, words.size()))
+                .isSorted()
+                .doesNotHaveDuplicates()
+                .endsWith("1499");
     }
 
     @Test
