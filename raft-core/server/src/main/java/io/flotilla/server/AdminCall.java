@@ -229,8 +229,17 @@ record AdminCall<R>(String name, ClientAccess.Role role, Class<R> answer) {
 
     record Resumed(List<Long> started, SortedMap<Long, String> failures) {}
 
-    /** @param tokens one of each {@link ServerExtension} */
-    record BackupPlan(String deployment, int replicas, List<Long> groups, List<Long> destroyed, List<String> tokens) {}
+    /**
+     * @param tokens one of each {@link ServerExtension}
+     * @param hasNames whether the cluster has ever had a named group
+     */
+    record BackupPlan(
+            String deployment,
+            int replicas,
+            List<Long> groups,
+            List<Long> destroyed,
+            List<String> tokens,
+            boolean hasNames) {}
 
     /** @param requiredVersion read after the exports, so that it is no lower than theirs */
     record Finished(int requiredVersion) {}

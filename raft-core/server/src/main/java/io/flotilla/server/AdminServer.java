@@ -5,6 +5,8 @@ import io.flotilla.GroupState;
 import io.flotilla.NamedGroups;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
+import io.flotilla.model.GroupFeatures;
+import io.flotilla.placement.Placement;
 import io.flotilla.server.AdminCall.Done;
 import io.flotilla.server.AdminCall.Request;
 import java.time.Duration;
@@ -225,9 +227,14 @@ final class AdminServer {
     private AdminCall.BackupPlan planBackup(List<String> tokens, Duration timeout) {
         SortedMap<Long, GroupState> groups = Await.get(host.groups().listAll(timeout));
         groups.remove(ReservedGroups.SERVERS);
+        boolean hasNames = Await.get(host.groups().membership(Placement.METADATA_GROUP, timeout))
+                .membership()
+                .features()
+                .supports(GroupFeatures.NAMES);
         // No name leads to such a group yet. If one does before the backup ends, the backup follows that name.
         groups.entrySet()
-                .removeIf(each -> each.getValue() == GroupState.CREATING && NamedGroups.isInRange(each.getKey()));
+                .removeIf(each ->
+                        hasNames && each.getValue() == GroupState.CREATING && NamedGroups.isInRange(each.getKey()));
         if (groups.containsValue(GroupState.FAILED)) {
             LostGroups.requireNoFailedData(
                     groups,
@@ -241,7 +248,7 @@ final class AdminServer {
         Await.get(conflicts.requireNone(live));
         int replicas = Math.max(
                 server.readConfig(timeout).replicas(), server.settings().replicas());
-        return new AdminCall.BackupPlan(server.settings().deployment(), replicas, live, destroyed, tokens);
+        return new AdminCall.BackupPlan(server.settings().deployment(), replicas, live, destroyed, tokens, hasNames);
     }
 
     private AdminCall.Done continueBackup(List<String> tokens, Duration timeout) {

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -383,7 +384,9 @@ public final class ClusterAdmin {
      * @param timeout for each page of 1,000 names
      */
     public SortedMap<Long, String> names(List<GroupStatus> groups, Duration timeout) {
-        return names.byId(groups.stream().map(GroupStatus::id).toList(), timeout);
+        return groups.stream().anyMatch(group -> NamedGroups.isInRange(group.id()))
+                ? names.byId(timeout)
+                : new TreeMap<>();
     }
 
     private List<GroupStatus> page(long firstId, int limit, Deadline deadline) {

@@ -3,7 +3,6 @@ package io.flotilla.server;
 import io.flotilla.FlotillaException;
 import io.flotilla.NamedGroups;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.SortedMap;
@@ -11,15 +10,9 @@ import java.util.TreeMap;
 
 /** Reads the names of a cluster's groups. Methods block. */
 record GroupNames(NamedGroups names) {
-    /**
-     * Returns all names by group id. It asks only if one of these groups may have a name, so a cluster without names
-     * needs no answer of all its servers after a repair.
-     */
-    SortedMap<Long, String> byId(Collection<Long> groupIds, Duration timeout) {
+    /** Returns all names by group id. After a repair, it needs an answer of all servers. */
+    SortedMap<Long, String> byId(Duration timeout) {
         SortedMap<Long, String> all = new TreeMap<>();
-        if (groupIds.stream().noneMatch(NamedGroups::isInRange)) {
-            return all;
-        }
         try {
             for (String after = ""; ; ) {
                 List<NamedGroups.Entry> page = Await.get(names.list("", after, NamedGroups.MAX_PAGE, timeout));

@@ -132,6 +132,23 @@ class NamedGroupsTest {
         }
     }
 
+    @Test
+    @Tag("long")
+    void backupWithoutNamesNeedsNoLostServerAfterARecovery() {
+        long groupId = 1L << 52;
+        try (TestCluster cluster = new TestCluster(root, "plain", "a", "b", "c").startReady("a", "b", "c")) {
+            cluster.server("a").host().groups().create(groupId, timeout).join();
+            cluster.awaitReplicated();
+            cluster.stopAtOnce(List.of("a", "b", "c"));
+            cluster.recover(List.of("c"));
+            cluster.startReady("c");
+
+            Backup taken = cluster.admin().backup(root.resolve("backup"), timeout, line -> {});
+
+            assertThat(taken.groups()).extracting(Backup.Group::id).contains(groupId);
+        }
+    }
+
     private long count(NamedGroups tenants, String name) {
         return ByteBuffer.wrap(Objects.requireNonNull(
                         tenants.query(name, query, timeout).join()))
