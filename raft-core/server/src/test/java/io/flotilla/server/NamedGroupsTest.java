@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
 import io.flotilla.NamedGroups;
+import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,7 +15,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -59,11 +59,9 @@ class NamedGroupsTest {
         Path backup = root.resolve("backup");
         Backup taken;
         try (TestCluster old = new TestCluster(root, "old", "a", "b", "c")) {
-            AtomicBoolean isDue = new AtomicBoolean(true);
             NamedGroups tenants = NamedGroups.of(old.startReady("a", "b", "c").client());
-            // More groups than a backup copies at once, so that the switch precedes the copy of the last.
             List<String> names =
-                    IntStream.range(0, 20).mapToObj(number -> "t" + number).toList();
+                    IntStream.range(0, 3).mapToObj(number -> "t" + number).toList();
             names.stream().map(name -> tenants.create(name, timeout)).toList().forEach(CompletableFuture::join);
             NamedGroups.Entry last = tenants.list("", "", 100, timeout).join().stream()
                     .max(Comparator.comparingLong(NamedGroups.Entry::groupId))
@@ -72,11 +70,18 @@ class NamedGroupsTest {
             tenants.export(last.name(), file, timeout).join();
             tenants.propose(last.name(), command, timeout).join();
 
-            taken = old.admin().backup(backup, timeout, line -> {
-                if (isDue.getAndSet(false)) {
-                    tenants.replace(last.name(), last.groupId(), file, timeout).join();
-                }
-            });
+            GroupNames switching = new GroupNames(afterListing(
+                    tenants,
+                    () -> tenants.replace(last.name(), last.groupId(), file, timeout)
+                            .join()));
+            taken = new BackupWriter(
+                            new AdminCaller(old.client()),
+                            switching,
+                            backup,
+                            AdminCaller.Deadline.after(timeout),
+                            line -> {},
+                            () -> old.admin().groups(timeout))
+                    .run(false);
             long successor = tenants.idOf(last.name(), timeout).join();
             assertThat(successor).isNotEqualTo(last.groupId());
             assertThat(taken.groups()).filteredOn(group -> group.name() != null).hasSize(names.size());
@@ -147,6 +152,19 @@ class NamedGroupsTest {
 
             assertThat(taken.groups()).extracting(Backup.Group::id).contains(groupId);
         }
+    }
+
+    /** Runs the action once a list has been read, and before its caller sees it. */
+    private static NamedGroups afterListing(NamedGroups real, Runnable action) {
+        return (NamedGroups) Proxy.newProxyInstance(
+                NamedGroups.class.getClassLoader(), new Class<?>[] {NamedGroups.class}, (proxy, method, arguments) -> {
+                    CompletableFuture<?> result = (CompletableFuture<?>) method.invoke(real, arguments);
+                    if (method.getName().equals("list")) {
+                        result.join();
+                        action.run();
+                    }
+                    return result;
+                });
     }
 
     private long count(NamedGroups tenants, String name) {
