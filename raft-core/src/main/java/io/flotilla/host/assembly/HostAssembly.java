@@ -161,15 +161,7 @@ public final class HostAssembly {
                     groups,
                     new CommandReader(store, positions));
             this.reads = new HostReads(requests, calls, store, positions, subscriptions);
-            this.names = new CallerNames(
-                    new NameCalls(
-                            requests,
-                            (service, request, timeout) -> hostCalls.call(config.hostId(), service, request, timeout),
-                            calls::nextToken),
-                    new TaskLoop("named-files", clock, engine.threads()::startAgent),
-                    sessions::proposeInOrder,
-                    (groupId, query, timeout) ->
-                            HostReads.asBytes(calls.read(groupId, query, ReadRequest.READ_INDEX, timeout)));
+            this.names = createNames(clock);
             this.condition = new ConditionReporter(engine, replicas);
             this.stateDisks = new StateDiskWatch(engine, lifecycle.directories, replicas);
             this.status =
@@ -246,6 +238,18 @@ public final class HostAssembly {
                 missing));
         gateway.start(transport);
         return gateway;
+    }
+
+    private CallerNames createNames(Clock clock) {
+        return new CallerNames(
+                new NameCalls(
+                        requests,
+                        (service, request, timeout) -> hostCalls.call(config.hostId(), service, request, timeout),
+                        calls::nextToken),
+                new TaskLoop("named-files", clock, engine.threads()::startAgent),
+                sessions::proposeInOrder,
+                (groupId, query, timeout) ->
+                        HostReads.asBytes(calls.read(groupId, query, ReadRequest.READ_INDEX, timeout)));
     }
 
     private HostGroups createGroups(GroupCreator creator) {
