@@ -48,8 +48,14 @@ class RetainedMemoryTest {
 
     /** The engine copies each result, so a weak reference cannot follow it. */
     private static long liveHeapMb() {
-        System.gc();
-        return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed() / 1_000_000;
+        long least = Long.MAX_VALUE;
+        for (int i = 0; i < 4; i++) { // the serial collector leaves some garbage, except in every fourth collection
+            System.gc();
+            least = Math.min(
+                    least,
+                    ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed());
+        }
+        return least / 1_000_000;
     }
 
     private long countLiveArrays() {
