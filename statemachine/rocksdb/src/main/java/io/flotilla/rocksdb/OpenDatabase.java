@@ -376,16 +376,12 @@ abstract class OpenDatabase implements AutoCloseable, Reclaimer.Owner {
                 whileOpen(() -> {
                     db.abortAllCompactions();
                     db.resumeAllCompactions();
+                    // RocksDB queues an aborted compaction again only when an option changes, as at the next relieve.
+                    setPaused(true);
                 });
-                requeueCompactions();
                 aborting.set(false);
             });
         }
-    }
-
-    /** RocksDB does not queue an aborted compaction again, until the next {@link #relieve} sets its options. */
-    private synchronized void requeueCompactions() {
-        switchedOff = null;
     }
 
     /** Starts the time after which {@link #endStall} acts. Thread safe. */
