@@ -19,6 +19,7 @@ import io.flotilla.request.ProposalLimit;
 import io.flotilla.request.RequestMemory;
 import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.rsm.SkippedEntries;
+import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.statemachine.CommandFailedException;
 import io.flotilla.statemachine.StoppedException;
 import io.flotilla.statemachine.directory.StateHome;
@@ -76,6 +77,7 @@ public final class ReplicaHandle {
     private volatile @Nullable SnapshotRecord snapshot;
 
     private volatile long fetchedBytes;
+    private volatile SnapshotMeter snapshotMeter = new SnapshotMeter();
     private volatile long logBytes;
 
     /** Why this replica cannot fetch a snapshot, or as a leader supply one; null if nothing hinders that. */
@@ -187,6 +189,11 @@ public final class ReplicaHandle {
         return fetchedBytes;
     }
 
+    /** The progress of the last fetch, plus that of the last save or install. */
+    public long snapshotProgress() {
+        return fetchedBytes + snapshotMeter.bytes();
+    }
+
     public @Nullable String snapshotFailure() {
         return snapshotFailure;
     }
@@ -228,6 +235,10 @@ public final class ReplicaHandle {
 
     public boolean isExporting() {
         return exports > 0;
+    }
+
+    public void publishSnapshotMeter(SnapshotMeter meter) {
+        snapshotMeter = meter;
     }
 
     public void publishFetched(long bytes) {

@@ -259,6 +259,7 @@ public final class SnapshotInstaller {
             implements GroupWork {
         @Override
         public void run() {
+            handle.publishSnapshotMeter(meter);
             events.onInstalling(handle, next, meter);
         }
 

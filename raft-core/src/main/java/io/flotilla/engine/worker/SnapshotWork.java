@@ -35,6 +35,7 @@ public final class SnapshotWork implements GroupWork {
 
     @Override
     public void run() {
+        handle().publishSnapshotMeter(task.meter());
         task.run(this::onCaptured);
         if (readsCut) {
             threads.endReading();

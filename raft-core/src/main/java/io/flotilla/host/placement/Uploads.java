@@ -25,7 +25,7 @@ final class Uploads {
      * What a host has of a group that is being restored.
      *
      * @param exists whether it has an import in progress, a replica, or the tombstone of one
-     * @param progress the bytes of the copy so far, or {@link #COMPLETE}
+     * @param progress its work on the copy so far, in bytes, plus {@link #COMPLETE} once it is applied
      */
     record Copy(boolean exists, boolean isApplied, long progress) {
         /** More than any bytes, and small enough to be summed over all members. */
@@ -183,6 +183,6 @@ final class Uploads {
         }
         boolean isApplied =
                 handle.machine().appliedIndex() > 0 && handle.status().isActive();
-        return new Copy(true, isApplied, isApplied ? Copy.COMPLETE : handle.fetchedBytes());
+        return new Copy(true, isApplied, (isApplied ? Copy.COMPLETE : 0) + handle.snapshotProgress());
     }
 }

@@ -7,10 +7,13 @@ import io.flotilla.FlotillaException;
 import io.flotilla.NamedGroups;
 import io.flotilla.RecordedReplica;
 import io.flotilla.config.EngineConfig;
+import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.fleet.CounterHosts;
 import io.flotilla.placement.Placement;
 import io.flotilla.request.Futures;
 import io.flotilla.sim.ClientProcess;
+import io.flotilla.sim.Setting;
+import io.flotilla.sim.Shape;
 import io.flotilla.sim.Stage;
 import java.time.Duration;
 import java.util.List;
@@ -29,7 +32,18 @@ final class NamedHosts extends CounterHosts {
     ClientAccess access = ClientAccess.admins(ClientAccess.ANY_CLIENT);
 
     NamedHosts(int hostCount, int replicas) {
-        super(new Stage(6, 1, EngineConfig.DEFAULT), true);
+        this(new Stage(6, 1, EngineConfig.DEFAULT), hostCount, replicas);
+    }
+
+    /** Three hosts whose state machines may call {@link Stage#block}. */
+    static NamedHosts withSlowCalls() {
+        Shape shape =
+                Shape.plain().with(Setting.HOSTS, 6).with(Setting.CPU_US, 0).with(Setting.UPDATE_US, 1);
+        return new NamedHosts(new Stage(shape, 1, EngineConfig.DEFAULT, InternalLimits.PRODUCTION), 3, 3);
+    }
+
+    private NamedHosts(Stage stage, int hostCount, int replicas) {
+        super(stage, true);
         machines = host -> Tenant.FACTORY;
         settings = config -> config.clients(request -> access.check(request));
         List<String> ids = List.of("h1", "h2", "h3", "h4", "h5").subList(0, hostCount);

@@ -12,6 +12,8 @@ import io.flotilla.config.GroupConfig;
 import io.flotilla.placement.Placement;
 import io.flotilla.sim.ClientProcess;
 import io.flotilla.statemachine.StateMachineFactory;
+import io.flotilla.statemachine.StopSignal;
+import io.flotilla.statemachine.testkit.FileCounter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,6 +26,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Exports, restores and repairs of names. The name acme has the words a and b, and its file only a. */
 @Tag("slow")
@@ -227,6 +231,40 @@ class NamedRestoresTest {
         assertRefused(replaced, FlotillaException.Unavailable.class);
         hosts.until(() -> hosts.storedGroups().equals(List.of(oldId)));
         assertThat(hosts.words("acme")).containsExactly("a", "b");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"checkpoint", "verify"})
+    void copyThatIsSlowButMakesProgressIsNotAborted(String slowCall) {
+        hosts = NamedHosts.withSlowCalls();
+        file = directory.resolve("acme");
+        hosts.machines = host ->
+                StateMachineFactory.inDirectory(directory.resolve(host), (group, replica) -> new FileCounter(100) {
+                    @Override
+                    public void finishCheckpoint(Path target, StopSignal stop) {
+                        work("checkpoint", stop);
+                    }
+
+                    @Override
+                    public void verify(StopSignal stop) {
+                        work("verify", stop);
+                    }
+
+                    private void work(String call, StopSignal stop) {
+                        for (int i = 0; i < 130 && call.equals(slowCall) && group != oldId && !stop.isStopped(); i++) {
+                            hosts.stage.block(host, 5_000);
+                        }
+                    }
+                });
+        oldId = hosts.create("acme", "a");
+        hosts.await(hosts.tenants.export("acme", file, TIMEOUT));
+
+        CompletableFuture<Long> replaced = hosts.tenants.replace("acme", oldId, file, Duration.ofMinutes(30));
+        hosts.stage.runFor(620_000);
+
+        assertThat(replaced).isNotDone();
+        assertThat(hosts.statuses()).doesNotContain("cannot finish the restore");
+        assertThat(hosts.await(replaced)).isNotEqualTo(oldId);
     }
 
     @Test
