@@ -9,6 +9,7 @@ import io.flotilla.host.calls.HostService;
 import io.flotilla.host.calls.ServiceCodec;
 import io.flotilla.host.names.NameServices;
 import io.flotilla.host.replicas.CurrentMembers;
+import io.flotilla.host.replicas.StartQueue;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
@@ -64,7 +65,8 @@ record NameRequests(PlacementContext host, HostPlacement placement, RegistryRequ
                         return CompletableFuture.completedFuture(
                                 new Found<>(reading.value, reading.isOpen || !reading.isUsed));
                     }
-                    return beginIfNeeded(changes)
+                    return (changes ? requireFactory() : CompletableFuture.completedFuture(true))
+                            .thenCompose(accepted -> beginIfNeeded(changes))
                             .thenCompose(begun -> begun
                                     ? read(changes, question)
                                     : CompletableFuture.completedFuture(new Found<>(reading.value, true)));
@@ -78,6 +80,19 @@ record NameRequests(PlacementContext host, HostPlacement placement, RegistryRequ
             throw Deadline.notYet("this host no longer leads the metadata group");
         }
         return Repair.historyOf(local.leader().term());
+    }
+
+    /** A cluster that cannot run a named group, such as one of only shards, must not begin to store names. */
+    private CompletableFuture<?> requireFactory() {
+        StartQueue queue = host.lifecycle().restarts.newQueue(); // the resolver may block
+        CompletableFuture<?> checked = queue.add(meter -> {
+            if (host.resolver() == null || host.resolver().factory(NameServices.FIRST_ID) == null) {
+                throw new FlotillaException.InvalidRequest("this cluster has no state machine for named groups; make"
+                        + " its resolver return a factory for the ids of NamedGroups.isInRange");
+            }
+        });
+        queue.submit();
+        return checked;
     }
 
     /** Asks all hosts, because one may run release 0.12, or a repair may have lost the first name. */

@@ -203,6 +203,18 @@ class NamedCallsTest {
         hosts.until(() -> catalogVersion() == MembershipCodec.NAMES_VERSION);
     }
 
+    @Test
+    void clusterThatDeclinesNamedGroupsRecordsNothing() {
+        hosts.machines = host -> null;
+
+        FlotillaException failure = hosts.failure(tenants.create("acme", TIMEOUT));
+
+        assertThat(failure).isInstanceOf(FlotillaException.InvalidRequest.class).hasMessageContaining("resolver");
+        assertThat(failure.outcome()).isEqualTo(Outcome.NOT_APPLIED);
+        assertThat(hosts.await(hosts.host(1).groups().list(TIMEOUT))).isEmpty();
+        assertThat(catalogVersion()).isLessThan(MembershipCodec.NAMES_VERSION);
+    }
+
     private int catalogVersion() {
         return MembershipCodec.encode(
                 hosts.host(1).info(Placement.METADATA_GROUP).membership())[0];
