@@ -166,8 +166,8 @@ public final class HostAssembly {
             this.stateDisks = new StateDiskWatch(engine, lifecycle.directories, replicas);
             this.status =
                     new HostStatus(engine, lifecycle, replicas, copies, recovery::missingReplicas, this::agentProblems);
-            connect(events, resolver);
             this.placement = config.placement() ? new HostPlacement(placementContext(creator), store.records()) : null;
+            connect(events, resolver);
             this.clients = startGateway(creator);
             store.releaseRecovered();
             startAgents(clock);

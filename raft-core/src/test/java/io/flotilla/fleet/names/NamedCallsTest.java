@@ -9,8 +9,10 @@ import io.flotilla.FlotillaException;
 import io.flotilla.NamedGroups;
 import io.flotilla.NamedGroups.Entry;
 import io.flotilla.Outcome;
+import io.flotilla.ReplicaResolver;
 import io.flotilla.codec.MembershipCodec;
 import io.flotilla.placement.Placement;
+import io.flotilla.statemachine.StateMachineFactory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -218,6 +220,31 @@ class NamedCallsTest {
     private int catalogVersion() {
         return MembershipCodec.encode(
                 hosts.host(1).info(Placement.METADATA_GROUP).membership())[0];
+    }
+
+    @Test
+    void hostThatIsStartingRefusesNoCallPermanently() {
+        long groupId = hosts.create("acme");
+        hosts.stage.crash("h1");
+        NamedGroups caller = NamedGroups.of(
+                hosts.stage.startClient("h5", List.of("h1:1"), config -> {}).client());
+        CompletableFuture<Long> found = caller.idOf("acme", TIMEOUT);
+        hosts.settings = hosts.settings.andThen(config -> config.resolver(new ReplicaResolver() {
+            @Override
+            public StateMachineFactory factory(long group) {
+                return Tenant.FACTORY;
+            }
+
+            @Override
+            public int placementElectionTimeoutMs() {
+                hosts.stage.runFor(5_000); // the metadata replica is slow to start
+                return 0;
+            }
+        }));
+
+        hosts.start(1);
+
+        assertThat(hosts.await(found)).isEqualTo(groupId);
     }
 
     @Test
