@@ -148,8 +148,8 @@ public final class RestoreCall {
                         progress.stage() == NameServices.Stage.ABORTED && importers.size() == 1
                                 ? Outcome.NOT_APPLIED
                                 : Outcome.UNKNOWN,
-                        "the new group of " + CallerNames.quoted(name) + " has ended: its host has failed during the"
-                                + " import, it has made no progress, or the name was destroyed; try again",
+                        "the new group of " + CallerNames.quoted(name) + " has ended: its import has failed or stalled,"
+                                + " or it was destroyed; restore the name if it is free, or else replace its group",
                         null));
         };
     }

@@ -282,6 +282,22 @@ class NamedRestoresTest {
     }
 
     @Test
+    void replacementOfAGroupThatIsDestroyedMeanwhileAdvisesARestore() {
+        start(3, 3);
+        hosts.stage.crash("h3");
+        hosts.stage.runFor(5_000);
+        CompletableFuture<Long> replaced = tenants.replace("acme", oldId, file, Duration.ofMinutes(2));
+        hosts.stage.runFor(10_000);
+
+        hosts.await(hosts.host(1).groups().forceDestroy(oldId, TIMEOUT));
+        assertThat(hosts.failure(replaced)).hasMessageContaining("restore the name if it is free");
+        hosts.start(3);
+
+        hosts.await(tenants.restore("acme", file, TIMEOUT));
+        assertThat(hosts.words("acme")).containsExactly("a");
+    }
+
+    @Test
     void importUnderAnotherIdTakesNoName() {
         start(3, 3);
 
