@@ -89,7 +89,17 @@ final class NameCommands {
         @Override
         int run(ClusterClient client) {
             NamedGroups names = NamedGroups.of(client);
-            long groupId = id != null ? id : await(names.idOf(group, timeout()));
+            long groupId;
+            try {
+                groupId = id != null ? id : await(names.idOf(group, timeout()));
+            } catch (FlotillaException.UnknownGroup e) { // a lookup skips an unfinished creation or restore
+                if (!force) {
+                    throw e;
+                }
+                await(names.destroy(group, timeout()));
+                print(Map.of("name", group), "\"" + group + "\" no longer has an unfinished group.");
+                return 0;
+            }
             if (!force) {
                 return refuse(groupId, "all data of \"" + group + "\" in group " + groupId + " would be lost");
             }

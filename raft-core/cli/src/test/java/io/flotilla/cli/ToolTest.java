@@ -7,6 +7,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonParser;
 import io.flotilla.FlotillaException;
+import io.flotilla.GroupState;
+import io.flotilla.Groups;
+import io.flotilla.NamedGroups;
 import io.flotilla.server.ServerSettings;
 import io.flotilla.server.TestCluster;
 import java.io.IOException;
@@ -110,6 +113,29 @@ class ToolTest {
             assertThat(run(0, "groups")).contains("acme", "copy").doesNotContain(id + " acme");
             run(0, "destroy-group", "acme", "--force");
             assertThat(run(0, "names")).contains("copy").doesNotContain("acme");
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void stuckCreationIsAbortedByItsName() {
+        try (TestCluster cluster = new TestCluster(root, "orders").startReady("a")) {
+            environment.putAll(Map.of("FLOTILLA_DEPLOYMENT", "orders", "FLOTILLA_SEEDS", cluster.address("a")));
+            run(0, "create-group", "other");
+            cluster.beforeOpen = () -> {
+                throw new IllegalStateException("no file handles");
+            };
+            var unused = NamedGroups.of(cluster.client())
+                    .create("acme", Duration.ofSeconds(1))
+                    .exceptionally(e -> 0L)
+                    .join();
+            Groups groups = cluster.server("a").host().groups();
+            await().until(() -> groups.list(TIMEOUT).join().containsValue(GroupState.CREATING));
+
+            assertThat(run(0, "destroy-group", "acme", "--force")).contains("unfinished group");
+
+            assertThat(groups.list(TIMEOUT).join()).doesNotContainValue(GroupState.CREATING);
+            assertThat(run(1, "destroy-group", "acme", "--force")).contains("no group has the name");
         }
     }
 

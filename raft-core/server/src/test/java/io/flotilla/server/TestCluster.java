@@ -61,6 +61,9 @@ public final class TestCluster implements AutoCloseable {
     /** Called with "save" or "lookup" before a state machine does that. It may block. */
     public volatile Consumer<String> beforeCall = call -> {};
 
+    /** Runs before a state machine is created. It may block or throw. */
+    public volatile Runnable beforeOpen = () -> {};
+
     public Consumer<ClusterServer.Builder> adjust = builder -> {};
 
     public ServerSettings.BootstrapMode bootstrap = ServerSettings.BootstrapMode.AUTO;
@@ -104,6 +107,7 @@ public final class TestCluster implements AutoCloseable {
 
     public StateMachineFactory factory(String id) {
         return StateMachineFactory.inMemory((group, replica) -> {
+            beforeOpen.run();
             if (unopenable.contains(new ReplicaKey(group, replica))) {
                 throw new IllegalStateException("a damaged file");
             }
