@@ -114,7 +114,8 @@ final class NameReconciler {
 
     static String describeConflict(List<Entry> holders) {
         return "groups " + holders.stream().map(Entry::groupId).toList()
-                + " have the same name, as they can after a repair; query each by its id, and destroy all but one";
+                + " have the same name, as they can after a repair; query each by its id, and destroy all but one."
+                + " If a replace was running, the id that it was given is the old group, and the other is the restore";
     }
 
     private static String describeStall(Entry entry) {

@@ -352,7 +352,9 @@ class NamedRestoresTest {
         List.of(1, 2, 3).forEach(hosts::start);
         hosts.until(() -> hosts.statuses().contains("have the same name"));
 
-        assertThat(hosts.failure(tenants.idOf("acme", TIMEOUT))).hasMessageContaining("destroy all but one");
+        assertThat(hosts.failure(tenants.idOf("acme", TIMEOUT)))
+                .hasMessageContaining("destroy all but one")
+                .hasMessageContaining("the id that it was given is the old group");
         List<NamedGroups.Entry> both = hosts.await(tenants.list("", "", 1, TIMEOUT));
         assertThat(both).hasSize(2);
         both.stream()
