@@ -1,5 +1,7 @@
 package io.flotilla.host;
 
+import static io.flotilla.request.Futures.catchIntoFuture;
+
 import io.flotilla.ClusterGuard;
 import io.flotilla.CommandFailure;
 import io.flotilla.ConsistencyReport;
@@ -591,15 +593,5 @@ public final class HostGroups implements Groups, LeaderCalls.Host {
             throw new FlotillaException.UnknownGroup(groupId);
         }
         return handle;
-    }
-
-    /** Turns an error that the call throws into a failed future. */
-    private static <T extends @Nullable Object> CompletableFuture<T> catchIntoFuture(
-            Supplier<CompletableFuture<T>> call) {
-        try {
-            return call.get();
-        } catch (FlotillaException e) {
-            return CompletableFuture.failedFuture(e);
-        }
     }
 }

@@ -60,7 +60,7 @@ public record GroupFeatures(
 
     /**
      * @throws IllegalArgumentException if {@code leaseMs} is out of range, {@code applicationVersion} is negative, or
-     *     that     version or the name lacks its feature bit
+     *     that version or the name lacks its feature bit
      */
     public GroupFeatures {
         if (leaseMs < 0 || leaseMs > MAX_LEASE_MS) {

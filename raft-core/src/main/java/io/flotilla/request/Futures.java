@@ -6,6 +6,7 @@ import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +36,16 @@ public final class Futures {
             }
         });
         return target;
+    }
+
+    /** Returns the call's future, or a failed one if the call throws a {@link FlotillaException}. */
+    public static <T extends @Nullable Object> CompletableFuture<T> catchIntoFuture(
+            Supplier<CompletableFuture<T>> call) {
+        try {
+            return call.get();
+        } catch (FlotillaException e) {
+            return CompletableFuture.failedFuture(e);
+        }
     }
 
     /** Unwraps a failure. Anything unexpected, such as a malformed answer of a peer, has an unknown outcome. */

@@ -1,5 +1,7 @@
 package io.flotilla.cli;
 
+import static io.flotilla.cli.ShardCommands.await;
+
 import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
 import io.flotilla.NamedGroups;
@@ -8,11 +10,8 @@ import io.flotilla.server.ClusterAdmin;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -21,14 +20,6 @@ import picocli.CommandLine.Parameters;
 /** The commands for named groups. */
 final class NameCommands {
     private NameCommands() {}
-
-    private static <T extends @Nullable Object> T await(CompletableFuture<T> call) {
-        try {
-            return call.join();
-        } catch (CompletionException e) {
-            throw e.getCause() instanceof FlotillaException failure ? failure : e;
-        }
-    }
 
     private abstract static class OfName extends ClusterAction {
         @Parameters(index = "0", paramLabel = "NAME")
@@ -52,13 +43,7 @@ final class NameCommands {
 
         @Override
         int run(ClusterClient client) {
-            List<NamedGroups.Entry> all = new ArrayList<>();
-            List<NamedGroups.Entry> page;
-            do {
-                String after = all.isEmpty() ? "" : all.get(all.size() - 1).name();
-                page = await(NamedGroups.of(client).list(prefix, after, NamedGroups.MAX_PAGE, timeout()));
-                all.addAll(page);
-            } while (page.size() >= NamedGroups.MAX_PAGE);
+            List<NamedGroups.Entry> all = ClusterAdmin.of(client).names(prefix, timeout());
             Table table = new Table("GROUP", "NAME");
             all.forEach(entry -> table.row(entry.groupId(), entry.name()));
             print(all, table);

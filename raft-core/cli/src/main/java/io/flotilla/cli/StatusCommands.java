@@ -2,6 +2,7 @@ package io.flotilla.cli;
 
 import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
+import io.flotilla.NamedGroups;
 import io.flotilla.server.ClusterAdmin;
 import io.flotilla.server.ClusterServer;
 import io.flotilla.server.ClusterStatus;
@@ -239,8 +240,11 @@ final class StatusCommands {
         private Map<Long, String> labelsOfNamed(ClusterAdmin admin, List<GroupStatus> groups) {
             Map<Long, String> labels = new TreeMap<>();
             try {
-                admin.names(groups, shortTimeout()).forEach((id, name) -> labels.put(id, id + " " + name));
-            } catch (FlotillaException.PermissionDenied | FlotillaException.DeadlineExceeded e) {
+                if (groups.stream().anyMatch(group -> NamedGroups.isInRange(group.id()))) {
+                    admin.names("", shortTimeout())
+                            .forEach(each -> labels.put(each.groupId(), each.groupId() + " " + each.name()));
+                }
+            } catch (FlotillaException e) {
                 progress("Names are not shown: " + e.getMessage());
             }
             return labels;

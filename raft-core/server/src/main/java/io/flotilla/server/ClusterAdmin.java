@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -51,7 +50,7 @@ public final class ClusterAdmin {
     private static final int PAGE = 20_000;
 
     private final AdminCaller caller;
-    private final GroupNames names;
+    private final NamedGroups names;
 
     /**
      * The result of {@link #resume} on one server.
@@ -63,7 +62,7 @@ public final class ClusterAdmin {
 
     private ClusterAdmin(ClusterClient client) {
         this.caller = new AdminCaller(client);
-        this.names = new GroupNames(NamedGroups.of(client));
+        this.names = NamedGroups.of(client);
     }
 
     /** The caller still owns {@code client}. */
@@ -378,15 +377,24 @@ public final class ClusterAdmin {
     }
 
     /**
-     * Returns the name of each {@linkplain NamedGroups named group} by its id. It needs the administrator's role,
-     * unless none of these groups can have a name.
+     * Returns the {@linkplain NamedGroups named groups} whose names have this prefix, by name. It needs the
+     * administrator's role.
      *
      * @param timeout for each page of 1,000 names
      */
-    public SortedMap<Long, String> names(List<GroupStatus> groups, Duration timeout) {
-        return groups.stream().anyMatch(group -> NamedGroups.isInRange(group.id()))
-                ? names.byId(timeout)
-                : new TreeMap<>();
+    public List<NamedGroups.Entry> names(String prefix, Duration timeout) {
+        return list(names, prefix, timeout);
+    }
+
+    static List<NamedGroups.Entry> list(NamedGroups names, String prefix, Duration timeout) {
+        List<NamedGroups.Entry> all = new ArrayList<>();
+        List<NamedGroups.Entry> page;
+        do {
+            String after = all.isEmpty() ? "" : all.getLast().name();
+            page = Await.get(names.list(prefix, after, NamedGroups.MAX_PAGE, timeout));
+            all.addAll(page);
+        } while (page.size() >= NamedGroups.MAX_PAGE);
+        return all;
     }
 
     private List<GroupStatus> page(long firstId, int limit, Deadline deadline) {

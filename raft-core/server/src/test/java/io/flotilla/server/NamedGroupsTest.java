@@ -70,10 +70,10 @@ class NamedGroupsTest {
             tenants.export(last.name(), file, timeout).join();
             tenants.propose(last.name(), command, timeout).join();
 
-            GroupNames switching = new GroupNames(afterListing(
+            NamedGroups switching = afterListing(
                     tenants,
                     () -> tenants.replace(last.name(), last.groupId(), file, timeout)
-                            .join()));
+                            .join());
             taken = new BackupWriter(
                             new AdminCaller(old.client()),
                             switching,

@@ -1,5 +1,7 @@
 package io.flotilla.host.names;
 
+import static io.flotilla.request.Futures.catchIntoFuture;
+
 import io.flotilla.FlotillaException;
 import io.flotilla.NamedGroups;
 import io.flotilla.Outcome;
@@ -227,14 +229,5 @@ public final class CallerNames implements NamedGroups {
             NameRules.requireName(name);
             return call.get();
         });
-    }
-
-    private static <T extends @Nullable Object> CompletableFuture<T> catchIntoFuture(
-            Supplier<CompletableFuture<T>> call) {
-        try {
-            return call.get();
-        } catch (FlotillaException e) {
-            return CompletableFuture.failedFuture(e);
-        }
     }
 }

@@ -47,12 +47,12 @@ final class NameRoutes {
         /** The last group that a call could not reach. */
         long doubtedId;
         /** The name's last group, unless it is known to have ended. Calls try it again while lookups fail. */
-        long knownId;
+        volatile long knownId;
         /** Whether a lookup is running or due, or its calls are being sent. */
         boolean resolving;
 
         int failedLookups;
-        String problem = "the lookup has no answer yet";
+        volatile String problem = "the lookup has no answer yet";
 
         Route(String name) {
             this.name = name;
@@ -291,17 +291,12 @@ final class NameRoutes {
             lookUp(route);
             return;
         }
-        synchronized (this) {
-            route.problem = String.valueOf(failure.getMessage());
-        }
+        route.problem = String.valueOf(failure.getMessage());
         pause(route, () -> retryKnown(route));
     }
 
     private void retryKnown(Route route) {
-        long knownId;
-        synchronized (this) {
-            knownId = route.knownId;
-        }
+        long knownId = route.knownId;
         if (knownId == 0) {
             lookUp(route);
         } else {

@@ -8,10 +8,10 @@ import io.flotilla.SnapshotInfo;
 import io.flotilla.host.calls.Deadline;
 import io.flotilla.host.names.NameServices;
 import io.flotilla.host.names.NameServices.Exported;
-import io.flotilla.host.replicas.StartQueue;
 import io.flotilla.request.Futures;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import org.agrona.CloseHelper;
 import org.jspecify.annotations.Nullable;
 
@@ -83,16 +83,11 @@ final class Downloads {
 
     /** The export blocks, for as long as a restore may. */
     private Download start(long groupId) {
-        CompletableFuture<OpenSnapshot> snapshot = new CompletableFuture<>();
-        StartQueue queue = host.lifecycle().restarts.newQueue();
-        var unused = queue.add(meter -> snapshot.complete(host.groups().openSnapshot(groupId)))
-                .whenComplete((done, cause) -> {
-                    if (cause != null) {
-                        snapshot.completeExceptionally(cause);
-                    }
-                });
-        queue.submit();
-        return new Download(snapshot);
+        AtomicReference<OpenSnapshot> opened = new AtomicReference<>();
+        var done = host.lifecycle()
+                .restarts
+                .runBlocking(meter -> opened.set(host.groups().openSnapshot(groupId)));
+        return new Download(done.thenApply(any -> opened.get()));
     }
 
     private CompletableFuture<byte[]> read(NameServices.Read call) {

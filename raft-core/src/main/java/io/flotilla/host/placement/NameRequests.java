@@ -9,7 +9,6 @@ import io.flotilla.host.calls.HostService;
 import io.flotilla.host.calls.ServiceCodec;
 import io.flotilla.host.names.NameServices;
 import io.flotilla.host.replicas.CurrentMembers;
-import io.flotilla.host.replicas.StartQueue;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
@@ -35,11 +34,11 @@ record NameRequests(PlacementContext host, HostPlacement placement, RegistryRequ
     /**
      * What a linearizable read has found.
      *
-     * @param isOpen whether the index was complete
+     * @param isOpen whether the index was complete; it counts only if the index is used
      */
-    record Found<T>(T value, boolean isOpen) {
+    record Found<T>(T value, boolean isUsed, boolean isOpen) {
         T complete() {
-            if (!isOpen) {
+            if (isUsed && !isOpen) {
                 throw Deadline.notYet("after the repair of the metadata group, not every host has reported its named"
                         + " groups yet; start all hosts, or remove those that are lost");
             }
@@ -47,29 +46,24 @@ record NameRequests(PlacementContext host, HostPlacement placement, RegistryRequ
         }
     }
 
-    private record Reading<T>(T value, boolean isUsed, boolean isOpen) {}
-
     /** @param changes whether the caller is about to make a name, which is then the moment to begin to store names */
     <T> CompletableFuture<Found<T>> read(boolean changes, Function<RegistryState, T> question) {
         long history = history();
-        return registry.<@Nullable Reading<T>>ask(
+        return registry.<@Nullable Found<T>>ask(
                         state -> state.open
-                                ? new Reading<>(
-                                        question.apply(state), state.names.isUsed(), state.names.isOpen(history))
+                                ? new Found<>(question.apply(state), state.names.isUsed(), state.names.isOpen(history))
                                 : null,
                         timeout())
                 .thenCompose(reading -> {
                     if (reading == null || history != history()) {
                         throw RegistryRequests.notOpen();
                     } else if (reading.isUsed || (!changes && history == 0)) {
-                        return CompletableFuture.completedFuture(
-                                new Found<>(reading.value, reading.isOpen || !reading.isUsed));
+                        return CompletableFuture.completedFuture(reading);
                     }
                     return (changes ? requireFactory() : CompletableFuture.completedFuture(true))
                             .thenCompose(accepted -> beginIfNeeded(changes))
-                            .thenCompose(begun -> begun
-                                    ? read(changes, question)
-                                    : CompletableFuture.completedFuture(new Found<>(reading.value, true)));
+                            .thenCompose(begun ->
+                                    begun ? read(changes, question) : CompletableFuture.completedFuture(reading));
                 });
     }
 
@@ -84,15 +78,16 @@ record NameRequests(PlacementContext host, HostPlacement placement, RegistryRequ
 
     /** A cluster that cannot run a named group, such as one of only shards, must not begin to store names. */
     private CompletableFuture<?> requireFactory() {
-        StartQueue queue = host.lifecycle().restarts.newQueue(); // the resolver may block
-        CompletableFuture<?> checked = queue.add(meter -> {
-            if (host.resolver() == null || host.resolver().factory(NameServices.FIRST_ID) == null) {
-                throw new FlotillaException.InvalidRequest("this cluster has no state machine for named groups; make"
-                        + " its resolver return a factory for the ids of NamedGroups.isInRange");
-            }
-        });
-        queue.submit();
-        return checked;
+        return host.lifecycle()
+                .restarts
+                .runBlocking(
+                        meter -> { // the resolver may block
+                            if (host.resolver() == null || host.resolver().factory(NameServices.FIRST_ID) == null) {
+                                throw new FlotillaException.InvalidRequest(
+                                        "this cluster has no state machine for named groups; make"
+                                                + " its resolver return a factory for the ids of NamedGroups.isInRange");
+                            }
+                        });
     }
 
     /** Asks all hosts, because one may run release 0.12, or a repair may have lost the first name. */

@@ -9,7 +9,6 @@ import io.flotilla.host.calls.Deadline;
 import io.flotilla.host.names.NameServices;
 import io.flotilla.host.names.RestoreCall;
 import io.flotilla.host.replicas.SnapshotImport;
-import io.flotilla.host.replicas.StartQueue;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
@@ -34,7 +33,7 @@ final class UploadImport {
     private static final Duration REGISTRY_TIMEOUT = Duration.ofMinutes(1);
 
     /** Fails with {@code BadSnapshot} if no other attempt would import the file. */
-    final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
 
     private final PlacementContext host;
     private final RegistryRequests registry;
@@ -67,20 +66,17 @@ final class UploadImport {
                 blocking(this::verify)
                         .thenCompose(verified -> record())
                         .thenCompose(recorded -> blocking(this::startReplica).exceptionallyCompose(this::abort))
-                        .thenApply(started -> addVoters()),
+                        .thenRun(this::addVoters),
                 ended);
     }
 
     private CompletableFuture<@Nullable Void> blocking(Consumer<SnapshotImport.Source> step) {
-        StartQueue queue = host.lifecycle().restarts.newQueue();
-        CompletableFuture<@Nullable Void> done = queue.add(measured -> {
+        return host.lifecycle().restarts.runBlocking(measured -> {
             long readBytes = progress();
             meter = measured;
             earlierBytes = readBytes;
             step.accept(new SnapshotImport.Source("the file", () -> measured.open(host.snapshots(), fileName)));
         });
-        queue.submit();
-        return done;
     }
 
     private void verify(SnapshotImport.Source file) {
@@ -104,18 +100,17 @@ final class UploadImport {
         return BootstrapService.resolve(host.resolver(), GroupConfig.founding(groupId, 1, members.voters()));
     }
 
-    private CompletableFuture<Boolean> record() {
+    private CompletableFuture<?> record() {
         Deadline deadline = new Deadline(host.requests(), REGISTRY_TIMEOUT);
         byte[] body = NameServices.IMPORT_CODEC.encoder().apply(call);
         return deadline.retry(
                         "recording group " + groupId,
                         Outcome.UNKNOWN,
                         () -> registry.decide(RegistryState.RESTORE, groupUid, body, deadline.step()))
-                .thenApply(recorded -> {
+                .thenAccept(recorded -> {
                     if (!recorded) {
                         throw Deadline.notYet("the name has changed during the upload");
                     }
-                    return true;
                 });
     }
 
@@ -140,10 +135,9 @@ final class UploadImport {
     }
 
     /** Placement would do the same in one of its next rounds. */
-    private boolean addVoters() {
+    private void addVoters() {
         SortedMap<String, MemberSpec> target = new TreeMap<>();
         call.start().voters().forEach(hostId -> target.put(hostId, MemberSpec.voter("")));
         var unused = host.calls().changeMembership(groupId, new MembershipEdit.Replace(target, 1), REGISTRY_TIMEOUT);
-        return true;
     }
 }

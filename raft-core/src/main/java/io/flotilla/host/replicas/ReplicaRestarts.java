@@ -10,6 +10,8 @@ import io.flotilla.rsm.WitnessMachine;
 import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.util.Collection;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,6 +37,14 @@ public record ReplicaRestarts(
         lifecycle.starter.requireMatchesRecord(
                 entry.group, group, (entry.isWitness() ? WitnessMachine.FACTORY : factory).kind());
         return true;
+    }
+
+    /** Runs one step that may block for as long as a start may. */
+    public CompletableFuture<@Nullable Void> runBlocking(Consumer<SnapshotMeter> step) {
+        StartQueue queue = newQueue();
+        CompletableFuture<@Nullable Void> done = queue.add(step);
+        queue.submit();
+        return done;
     }
 
     public StartQueue newQueue() {
