@@ -94,8 +94,6 @@
     <!-- The profile "checks" overrides the next two properties. -->
     <flotilla.javadoc.phase>install</flotilla.javadoc.phase>
     <flotilla.errorprone/>
-    <!-- A regular expression for the paths that Error Prone skips. .ci/run names the files that a release has checked. -->
-    <flotilla.unlinted>none</flotilla.unlinted>
     <!-- Test runs are too short to repay the optimizing compiler. A fixed heap on huge pages (Linux only) saves GC time.
          NeverActAsServerClassMachine makes the serial collector the default, here and in .mvn/jvm.config. Unlike UseSerialGC,
          it does not conflict with a collector in the user's MAVEN_OPTS, JAVA_TOOL_OPTIONS or JDK_JAVA_OPTIONS. -->
@@ -367,7 +365,7 @@
         <groups>slow</groups>
         <excludedGroups>long</excludedGroups>
         <flotilla.javadoc.phase>verify</flotilla.javadoc.phase>
-        <flotilla.errorprone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:DoNotCallSuggester:OFF -Xep:InlineMeSuggester:OFF -Xep:UnnamedVariable:OFF -Xep:IfChainToSwitch:OFF -Xep:RefactorSwitch:OFF -Xep:ExposedPrivateType:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.flotilla -XepOpt:NullAway:JSpecifyMode=false -XepOpt:NullAway:HandleTestAssertionLibraries=true -XepExcludedPaths:.*/generated(-sources)?/.*|${flotilla.unlinted}</flotilla.errorprone>
+        <flotilla.errorprone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:DoNotCallSuggester:OFF -Xep:InlineMeSuggester:OFF -Xep:UnnamedVariable:OFF -Xep:IfChainToSwitch:OFF -Xep:RefactorSwitch:OFF -Xep:ExposedPrivateType:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.flotilla -XepOpt:NullAway:JSpecifyMode=false -XepOpt:NullAway:HandleTestAssertionLibraries=true -XepExcludedPaths:.*/generated(-sources)?/.*</flotilla.errorprone>
       </properties>
       <build>
         <plugins>

@@ -20,7 +20,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
         with:
-          fetch-depth: 0 # the static checks and the choice of release tests compare with earlier commits
+          fetch-depth: 0 # the compatibility tests and the choice of release tests compare with earlier commits
           persist-credentials: false
       - uses: actions/setup-java@v6
         with:
