@@ -6,6 +6,7 @@ import io.flotilla.fleet.HostCounter;
 import io.flotilla.sim.ClientProcess;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.statemachine.StateMachineKind;
+import io.flotilla.statemachine.StopSignal;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 /**
  * A group's lookups are slow, some beyond the limit for a stuck replica. A query must run once, and once more only
  * after a fault of its leader, which it must leave in time. A burst of reads must neither stop the writes nor make a
- * replica stuck.
+ * replica stuck. A lookup that polls its stop signal must end at its query's deadline, and not before.
  */
 final class SlowLookups {
     private enum Fault {
@@ -36,11 +37,15 @@ final class SlowLookups {
     /** The time for an election, also with a split vote, and for finding its winner. */
     private static final long FAILOVER_MS = 5_000;
 
+    private static final long POLL_MS = 100;
+
     private final Episode episode;
     private final ClientProcess process;
     private final StateMachineKind kind;
     private long lookupMs;
     private int lookups;
+    private boolean pollsSignal;
+    private final List<Long> stoppedAtMs = new ArrayList<>();
 
     private SlowLookups(Episode episode) {
         this.episode = episode;
@@ -49,7 +54,11 @@ final class SlowLookups {
             HostCounter counter = new HostCounter(kind, 0);
             counter.beforeLookup = () -> {
                 lookups++;
-                episode.stage.block(host, lookupMs);
+                if (pollsSignal) {
+                    workUntilStopped(host);
+                } else {
+                    episode.stage.block(host, lookupMs);
+                }
             };
             return counter.factory();
         };
@@ -66,6 +75,8 @@ final class SlowLookups {
                 group.readUnder(Fault.values()[(int) episode.numbers.below(Fault.values().length)]);
             }
             group.writeDuringBurst();
+            group.abandonUnder(Fault.NONE);
+            group.abandonUnder(episode.numbers.chance(50) ? Fault.TRANSFER : Fault.LEADER_IS_CUT_OFF);
         }
     }
 
@@ -100,6 +111,44 @@ final class SlowLookups {
             episode.open("h1");
         }
         episode.stage.runFor(outageMs); // an abandoned lookup still runs
+    }
+
+    private void workUntilStopped(String host) {
+        StopSignal stop = StopSignal.ofLookup();
+        for (long ms = 0; ms < lookupMs; ms += POLL_MS) {
+            if (stop.isStopped()) {
+                stoppedAtMs.add(episode.stage.nowMs());
+                return;
+            }
+            episode.stage.block(host, POLL_MS);
+        }
+    }
+
+    private void abandonUnder(Fault fault) {
+        episode.await(episode.host(1).transferLeadership(GROUP, 1, Episode.TIMEOUT));
+        episode.stage.runFor(1_000);
+        pollsSignal = true;
+        lookupMs = 25_000;
+        lookups = 0;
+        stoppedAtMs.clear();
+        long timeoutMs = episode.numbers.pick(2_000, 6_000);
+        long deadlineMs = episode.stage.nowMs() + timeoutMs;
+        CompletableFuture<?> read = (episode.numbers.chance(50) ? process.client() : episode.host(4))
+                .query(GROUP, QUERY, Duration.ofMillis(timeoutMs));
+        episode.stage.runFor(1_000);
+        inject(fault, 0);
+        episode.stage.runFor(timeoutMs + 1_000);
+
+        String what = "under the fault " + fault + ", " + lookups + " lookups with the deadline " + deadlineMs;
+        episode.require(read.isCompletedExceptionally(), () -> what + " have not failed their query");
+        episode.require(
+                lookups > 0
+                        && stoppedAtMs.size() == lookups
+                        && stoppedAtMs.stream().allMatch(ms -> Math.abs(ms - deadlineMs) <= 5 * POLL_MS),
+                () -> what + " have stopped at " + stoppedAtMs);
+        pollsSignal = false;
+        lookupMs = 0;
+        episode.stage.heal();
     }
 
     private CompletableFuture<?> query(boolean byClient) {
