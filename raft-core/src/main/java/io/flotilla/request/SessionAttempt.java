@@ -13,6 +13,7 @@ public final class SessionAttempt extends Proposal {
     private @Nullable CommandPath path;
 
     private boolean hasLeft;
+    private volatile boolean isPassed;
 
     public SessionAttempt(long groupId, byte[] entry, long timeoutNs, boolean isRepetition) {
         super(groupId, EntryKind.SESSION, entry, timeoutNs, Routing.FORWARD, 0);
@@ -65,12 +66,17 @@ public final class SessionAttempt extends Proposal {
         return hasLeft;
     }
 
+    /** A later command has been applied, so this one is not repeated, and its failure delays none. Thread safe. */
+    public void onPassed() {
+        isPassed = true;
+    }
+
     /** Closes the path at once, because the session learns of the failure only later. */
     public void onFailed(FlotillaException cause) {
         // Overload or a short timeout ends only this command, and must not also stop those behind it.
         boolean endsAlone =
                 cause instanceof FlotillaException.Busy || cause instanceof FlotillaException.DeadlineExceeded;
-        if (hasLeft && !endsAlone) {
+        if (hasLeft && !endsAlone && !isPassed) {
             closePath();
         }
     }

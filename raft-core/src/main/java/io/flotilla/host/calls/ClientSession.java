@@ -366,7 +366,20 @@ final class ClientSession implements Session {
 
         @Override
         void pause(FlotillaException failure, long pauseNs) {
-            order.hold(place, failure, pauseNs);
+            if (!order.tryHold(place, failure, pauseNs)) {
+                giveUp(passedError(failure));
+            }
+        }
+
+        /** The command is not repeated, so the window need not wait for its answer. */
+        @Override
+        void onPassed() {
+            setState(sequence(), DONE);
+        }
+
+        @Override
+        boolean mayChangeSession() {
+            return super.mayChangeSession() && !order.isPassed(place);
         }
 
         @Override

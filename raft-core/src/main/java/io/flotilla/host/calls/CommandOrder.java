@@ -14,9 +14,12 @@ import org.jspecify.annotations.Nullable;
  * lock.
  *
  * <p>The commands in flight share one {@link CommandPath}. When one must be repeated, the path closes and the command
- * is held. Once all attempts have ended, the held commands are sent in order on a new path, except those that a later
- * command has passed. New calls wait until a repetition succeeds: a host that is about to win its election
- * would refuse the repetitions, and then take the new calls.
+ * is held. Once all attempts have ended, the held commands are sent in order on a new path. New calls wait until a
+ * repetition succeeds: a host that is about to win its election would refuse the repetitions, and then take the new
+ * calls.
+ *
+ * <p>A command is <i>passed</i> once a later one is known to be applied. It is never repeated, so no other command
+ * waits for it, and a lost message costs only the commands that it carried.
  *
  * <p>Lost answers can hide that a command was passed. So each result is also compared with the other commands' places
  * in the log, and one that contradicts a reported success is not reported as a success.
@@ -28,23 +31,34 @@ final class CommandOrder {
         ENDED
     }
 
+    /** An entry of the log. The term counts first, because a repair can issue an index again. */
+    private record Position(long term, long index) {
+        static final Position START = new Position(0, 0);
+        static final Position END = new Position(Long.MAX_VALUE, Long.MAX_VALUE);
+
+        boolean isBefore(Position other) {
+            return term != other.term ? term < other.term : index < other.index;
+        }
+    }
+
     /** A command's place in the order. Its fields are guarded by the order. */
     static final class Place {
-        /** Null once the command has ended, so that a place behind a slow command holds no payload. */
-        private @Nullable SessionProposal command;
+        private final SessionProposal command;
         /** Null until the first attempt. */
         private @Nullable State state;
 
+        private @Nullable SessionAttempt attempt;
         private @Nullable FlotillaException lastFailure;
+        private @Nullable Place previous;
         private @Nullable Place next;
         /** Counts the calls from 1. */
         private long number;
-        /** Whether the command is known to be applied. */
-        private boolean isApplied;
-        /** The entry of a command that was reported as a success; otherwise 0. */
-        private long term;
 
-        private long index;
+        private boolean isPassed;
+        /** Once the command is passed: the nearest successes of an earlier and of a later call. */
+        private Position after = Position.START;
+
+        private Position before = Position.END;
 
         Place(SessionProposal command) {
             this.command = command;
@@ -57,28 +71,26 @@ final class CommandOrder {
 
     // The remaining fields are guarded by this.
     private CommandPath path = new CommandPath();
-    /** The list of places, from the oldest command that has not ended. */
+    /** The list of the commands that have not ended. Those that were passed come first. */
     private @Nullable Place first;
 
     private @Nullable Place last;
-    /** The entry of the newest success that has left the list. */
-    private long floorTerm;
-
-    private long floorIndex;
+    /** The success of the latest call that has had one. */
+    private Position floor = Position.START;
     /**
-     * The newest call when that success left. A later call cannot have passed it, and is not compared with it, because
-     * a restore from a copy of the disks issues terms and indexes again.
+     * The newest call at that success. A later call cannot have passed it, and is not compared with it, because a
+     * restore from a copy of the disks issues terms and indexes again.
      */
     private long floorNumber;
 
     private long calls;
 
+    /** The commands in flight, without those that were passed. */
     private int sent;
+
     private int held;
     /** Set from a failure until a command is applied with none held, or none is left. */
     private volatile boolean recovering;
-    /** The places in the list that have ended. */
-    private int ended;
 
     private long repeatAtNs;
     /** Whether a thread is sending the held commands. */
@@ -96,6 +108,10 @@ final class CommandOrder {
         return recovering;
     }
 
+    synchronized boolean isPassed(Place place) {
+        return place.isPassed;
+    }
+
     /** Offers an attempt under the lock, so that the order of the places is that of the router's queue. */
     void send(Place place, SessionAttempt attempt) {
         FlotillaException refusal;
@@ -104,6 +120,7 @@ final class CommandOrder {
                 append(place);
             }
             attempt.setPath(path);
+            place.attempt = attempt;
             setState(place, State.SENT);
             refusal = requests.tryOffer(attempt);
         }
@@ -123,24 +140,30 @@ final class CommandOrder {
         } else {
             last.next = place;
         }
+        place.previous = last;
         last = place;
         place.number = ++calls;
     }
 
-    /** Holds a command whose attempt has failed, until its turn or its deadline. */
-    void hold(Place place, FlotillaException failure, long pauseNs) {
+    /**
+     * Holds a command whose attempt has failed, until its turn or its deadline. Returns false instead if the command
+     * was passed.
+     */
+    boolean tryHold(Place place, FlotillaException failure, long pauseNs) {
         long dueNs;
         synchronized (this) {
+            if (place.isPassed) {
+                return false;
+            }
             path.close();
             repeatAtNs = held == 0 ? requests.nowNs() + pauseNs : repeatAtNs;
             place.lastFailure = failure;
             recovering = true;
             setState(place, State.HELD);
-            dueNs = sent == 0
-                    ? repeatAtNs
-                    : Objects.requireNonNull(place.command).deadlineNs();
+            dueNs = sent == 0 ? repeatAtNs : place.command.deadlineNs();
         }
         alarm.ringBy(dueNs);
+        return true;
     }
 
     /**
@@ -149,6 +172,7 @@ final class CommandOrder {
      * @param result null if the command has failed
      */
     boolean end(Place place, @Nullable ProposalResult result, boolean isApplied) {
+        List<SessionProposal> passed;
         boolean inOrder;
         boolean mayRepeat;
         boolean resumes;
@@ -157,21 +181,17 @@ final class CommandOrder {
             if (place.state == State.ENDED) {
                 return true;
             }
-            inOrder = result == null || fits(place, result.term(), result.index());
-            if (result != null && inOrder) {
-                place.term = result.term();
-                place.index = result.index();
-            }
-            place.isApplied = isApplied;
+            passed = isApplied ? passEarlier(place) : List.of();
+            inOrder = result == null || tryRecordSuccess(place, new Position(result.term(), result.index()));
             setState(place, State.ENDED);
-            dropEnded();
             mayRepeat = held > 0 && sent == 0;
             dueNs = repeatAtNs;
-            resumes = recovering && held == 0 && (isApplied || sent == 0);
+            resumes = recovering && held == 0 && ((isApplied && !place.isPassed) || sent == 0);
             if (resumes) {
                 recovering = false;
             }
         }
+        passed.forEach(SessionProposal::onPassed);
         if (resumes) {
             onResumed.run();
         }
@@ -181,50 +201,73 @@ final class CommandOrder {
         return inOrder;
     }
 
-    /** Answers mostly arrive in order, and then no place in the list has ended. */
-    private boolean fits(Place place, long term, long index) {
-        boolean isEarlier = true;
-        int unseen = ended;
-        for (Place other = first; other != null && unseen > 0; other = other.next) {
-            isEarlier &= other != place;
-            unseen -= other.state == State.ENDED ? 1 : 0;
-            if (other.index != 0 && isBefore(other.term, other.index, term, index) != isEarlier) {
-                return false;
-            }
+    /** Returns the commands that an applied one is the first to pass. Answers mostly arrive in order, so none. */
+    private List<SessionProposal> passEarlier(Place applied) {
+        if (applied.previous == null || applied.previous.isPassed) {
+            return List.of();
         }
-        return place.number > floorNumber || isBefore(floorTerm, floorIndex, term, index);
+        List<SessionProposal> passed = new ArrayList<>();
+        for (Place place = applied.previous; place != null && !place.isPassed; place = place.previous) {
+            sent -= isAwaited(place) ? 1 : 0;
+            place.after = lowerBound(place);
+            place.isPassed = true;
+            Objects.requireNonNull(place.attempt).onPassed();
+            passed.add(place.command);
+        }
+        return passed;
     }
 
-    /** Compares the terms first, because a repair can issue an index again. */
-    private static boolean isBefore(long term, long index, long otherTerm, long otherIndex) {
-        return term != otherTerm ? term < otherTerm : index < otherIndex;
+    private Position lowerBound(Place place) {
+        return place.isPassed ? place.after : place.number > floorNumber ? Position.START : floor;
+    }
+
+    /** Returns false if the entry contradicts a reported success. Otherwise it bounds the other commands. */
+    private boolean tryRecordSuccess(Place place, Position entry) {
+        if (!lowerBound(place).isBefore(entry) || !entry.isBefore(place.before)) {
+            return false;
+        }
+        for (Place other = place.previous; other != null && entry.isBefore(other.before); other = other.previous) {
+            other.before = entry;
+        }
+        for (Place other = place.next; other != null && other.isPassed; other = other.next) {
+            other.after = other.after.isBefore(entry) ? entry : other.after;
+        }
+        if (!place.isPassed || floor.isBefore(entry)) {
+            floor = entry;
+            floorNumber = calls;
+        }
+        return true;
+    }
+
+    private static boolean isAwaited(Place place) {
+        return place.state == State.SENT && !place.isPassed;
     }
 
     private void setState(Place place, State state) {
         if (place.state == State.HELD || state == State.HELD) {
             held += state == State.HELD ? 1 : -1;
         }
-        sent += (state == State.SENT ? 1 : 0) - (place.state == State.SENT ? 1 : 0);
+        sent -= isAwaited(place) ? 1 : 0;
         place.state = state;
+        sent += isAwaited(place) ? 1 : 0;
         if (state == State.ENDED) {
-            ended++;
-            place.command = null;
+            unlink(place);
         }
     }
 
-    private void dropEnded() {
-        while (first != null && first.state == State.ENDED) {
-            Place dropped = first;
-            if (dropped.index != 0) {
-                floorTerm = dropped.term;
-                floorIndex = dropped.index;
-                floorNumber = calls;
-            }
-            first = dropped.next;
-            dropped.next = null;
-            ended--;
+    private void unlink(Place place) {
+        if (place.previous != null) {
+            place.previous.next = place.next;
+        } else if (first == place) {
+            first = place.next;
         }
-        last = first == null ? null : last;
+        if (place.next != null) {
+            place.next.previous = place.previous;
+        } else if (last == place) {
+            last = place.previous;
+        }
+        place.previous = null;
+        place.next = null;
     }
 
     /** Sends before it fails any command, because a caller's callback may never return. */
@@ -255,25 +298,18 @@ final class CommandOrder {
         repeating = true;
         long nowNs = requests.nowNs();
         boolean isDue = held > 0 && sent == 0 && repeatAtNs - nowNs <= 0;
-        Place newestApplied = newestApplied();
-        boolean isPassed = newestApplied != null;
-        for (Place place = first; place != null; place = place.next) {
-            isPassed &= place != newestApplied;
-            if (place.state != State.HELD) {
-                continue;
-            }
-            SessionProposal command = Objects.requireNonNull(place.command);
+        for (Place place : heldPlaces()) {
+            SessionProposal command = place.command;
             FlotillaException lastFailure = Objects.requireNonNull(place.lastFailure);
-            if (isPassed || refusal != null || command.isDone() || command.deadlineNs() - nowNs <= 0) {
+            if (place.isPassed || refusal != null || command.isDone() || command.deadlineNs() - nowNs <= 0) {
                 FlotillaException cause =
-                        isPassed ? command.passedError(lastFailure) : refusal != null ? refusal : lastFailure;
+                        place.isPassed ? command.passedError(lastFailure) : refusal != null ? refusal : lastFailure;
                 setState(place, State.ENDED);
                 failures.add(() -> command.giveUp(cause));
             } else if (isDue) {
                 repetitions.add(() -> command.attemptAgain(nowNs));
             }
         }
-        dropEnded();
         if (isDue) {
             path = new CommandPath();
             repeatAtNs = nowNs + RetryLoop.PAUSE_NS;
@@ -281,12 +317,14 @@ final class CommandOrder {
         return true;
     }
 
-    private @Nullable Place newestApplied() {
-        Place newest = null;
-        for (Place place = first; place != null; place = place.next) {
-            newest = place.isApplied ? place : newest;
+    private List<Place> heldPlaces() {
+        List<Place> places = new ArrayList<>(held);
+        for (Place place = first; place != null && places.size() < held; place = place.next) {
+            if (place.state == State.HELD) {
+                places.add(place);
+            }
         }
-        return newest;
+        return places;
     }
 
     /** Returns when the alarm must ring next; null if no command is held. */
@@ -294,11 +332,9 @@ final class CommandOrder {
         repeating = false;
         recovering &= held > 0 || sent > 0;
         Long dueNs = held > 0 && sent == 0 ? repeatAtNs : null;
-        for (Place place = first; place != null && held > 0; place = place.next) {
-            if (place.state == State.HELD) {
-                long deadlineNs = Objects.requireNonNull(place.command).deadlineNs();
-                dueNs = dueNs == null || deadlineNs - dueNs < 0 ? deadlineNs : dueNs;
-            }
+        for (Place place : heldPlaces()) {
+            long deadlineNs = place.command.deadlineNs();
+            dueNs = dueNs == null || deadlineNs - dueNs < 0 ? deadlineNs : dueNs;
         }
         return dueNs;
     }

@@ -271,7 +271,7 @@ public final class HostSessions implements ManagedSessions {
             if (failure == null) {
                 complete(result);
             } else if (failure instanceof FlotillaException.SessionExpired) {
-                boolean moves = !proposal.mayHaveRunEarlier();
+                boolean moves = proposal.mayChangeSession();
                 if (moves) {
                     submit(proposal.command(), requests.nowNs(), proposal.sequence());
                 }

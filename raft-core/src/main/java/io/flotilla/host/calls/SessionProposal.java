@@ -40,6 +40,14 @@ public class SessionProposal extends RetriedRequest<ProposalResult> {
         return false;
     }
 
+    /** Called without a lock when a later command has been applied; see {@link CommandOrder}. */
+    void onPassed() {}
+
+    /** Whether the command may be proposed again in another session, after its own has expired. */
+    boolean mayChangeSession() {
+        return !mayHaveRunEarlier();
+    }
+
     /** Call it once the proposal has ended. */
     final boolean wasRepeated() {
         return attempts > 1;

@@ -26,6 +26,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -139,6 +140,26 @@ class DefaultProposalTest {
         assertThat(fleet.await(caller.propose(1, COMMAND, TIMEOUT)).value()).isEqualTo(2);
         fleet.assertFails(writes.get(0), FlotillaException.LeadershipLost.class, Outcome.UNKNOWN);
         assertThat(attemptsInLog()).isEqualTo(2);
+    }
+
+    /** The calls fill the window several times before the loss is noticed, and their timeout is shorter than that. */
+    @ParameterizedTest
+    @CsvSource({"FOLLOWER, h2, h1", "FOLLOWER, h1, h2", "HOST_WITHOUT_REPLICA, h4, h1", "HOST_WITHOUT_REPLICA, h1, h4"})
+    void lostFramesDelayNoOtherCommand(Caller kind, String from, String to) {
+        GroupCaller caller = start(kind);
+        fleet.await(caller.propose(1, COMMAND, TIMEOUT));
+        List<CompletableFuture<ProposalResult>> others = new ArrayList<>();
+        for (int loss = 0; loss < 8; loss++) {
+            loseWrite(caller, from, to);
+            for (int i = 0; i < 100; i++) {
+                IntStream.range(0, 8).forEach(call -> others.add(caller.propose(1, COMMAND, Duration.ofMillis(200))));
+                stage.runFor(4);
+            }
+            stage.runFor(20);
+        }
+
+        assertThat(others.stream().map(write -> fleet.await(write).value())).isSorted();
+        writes.forEach(lost -> fleet.assertFails(lost, FlotillaException.LeadershipLost.class, Outcome.UNKNOWN));
     }
 
     @Test
