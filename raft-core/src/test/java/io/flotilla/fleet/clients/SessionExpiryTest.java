@@ -5,14 +5,11 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.ClusterClient;
-import io.flotilla.NodeHost;
 import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
 import io.flotilla.fleet.Fleet;
-import io.flotilla.host.assembly.HostAssembly;
+import io.flotilla.fleet.SessionCount;
 import io.flotilla.sim.Stage;
-import java.lang.reflect.Field;
-import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -20,8 +17,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A leader closes the managed sessions that have long been unused. */
 class SessionExpiryTest {
     private static final long MINUTE_MS = 60_000;
-    /** The size of a session in the encoded table. */
-    private static final int SESSION_BYTES = 168;
 
     private final Service service = new Service();
     private final Fleet fleet = service.fleet;
@@ -29,7 +24,7 @@ class SessionExpiryTest {
     private long count;
 
     @Test
-    void sessionsDoNotPileUpOverAWeekOfRestarts() throws ReflectiveOperationException {
+    void sessionsDoNotPileUpOverAWeekOfRestarts() {
         int most = 0;
         for (int restart = 0; restart < 100; restart++) {
             fleet.restart(1 + restart % 3);
@@ -46,7 +41,7 @@ class SessionExpiryTest {
     }
 
     @Test
-    void onlyManagedSessionsAreClosedAndTheirOwnersOpenOthers() throws ReflectiveOperationException {
+    void onlyManagedSessionsAreClosedAndTheirOwnersOpenOthers() {
         Session own = fleet.await(fleet.host(2).openSession(1, TIMEOUT));
         SessionCommand prepared = fleet.await(fleet.host(2).sessions().prepare(1, COMMAND, TIMEOUT));
         write(2);
@@ -80,7 +75,7 @@ class SessionExpiryTest {
     /** Each write opens another session. */
     @ParameterizedTest
     @ValueSource(ints = {29, 31, 59})
-    void sessionsOfRareWritersDoNotPileUp(int minutes) throws ReflectiveOperationException {
+    void sessionsOfRareWritersDoNotPileUp(int minutes) {
         for (int round = 0; round < 12; round++) {
             for (int host = 1; host <= 3; host++) {
                 write(host);
@@ -111,12 +106,8 @@ class SessionExpiryTest {
                 .isEqualTo(++count);
     }
 
-    /** No public call reports the size of the table. */
-    private int sessions() throws ReflectiveOperationException {
+    private int sessions() {
         stage.runFor(200);
-        Field assembly = NodeHost.class.getDeclaredField("host");
-        assembly.setAccessible(true);
-        var replica = ((HostAssembly) assembly.get(fleet.host(1))).replicas.member(1);
-        return Objects.requireNonNull(replica).machine().encodeSessions().length / SESSION_BYTES;
+        return SessionCount.of(fleet.host(1), 1);
     }
 }

@@ -130,6 +130,11 @@ class EpisodeTest {
     }
 
     @Test
+    void sessionsExpireUnnoticed() {
+        forEachSeed(ExpiringSessions::run);
+    }
+
+    @Test
     void directoriesStayWhole() {
         forEachSeed(DirectoryFaults::run);
     }

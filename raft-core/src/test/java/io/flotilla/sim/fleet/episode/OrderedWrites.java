@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /**
  * Hosts and a client make default proposals without waiting, while their leader fails. Each command is applied at most
@@ -32,8 +33,8 @@ final class OrderedWrites {
         FRAMES_ARE_LOST
     }
 
-    private static final List<String> MEMBERS = List.of("h1", "h2", "h3");
-    private static final long GROUP = 1;
+    static final List<String> MEMBERS = List.of("h1", "h2", "h3");
+    static final long GROUP = 1;
     private static final int ROUNDS = 3;
     private static final long OUTAGE_MS = 4_000;
 
@@ -44,7 +45,7 @@ final class OrderedWrites {
 
     private long count;
 
-    private OrderedWrites(Episode episode) {
+    OrderedWrites(Episode episode) {
         this.episode = episode;
         episode.machines = host -> new HostCounter(StateMachineKind.IN_MEMORY, 0).factory();
         episode.settings = config -> config.clients(ClientAccess.writers(ClientAccess.ANY_CLIENT));
@@ -57,12 +58,24 @@ final class OrderedWrites {
         try (Episode episode = new Episode(seed, Invariant.CALL_ORDER, false)) {
             OrderedWrites group = new OrderedWrites(episode);
             for (int round = 0; round < ROUNDS; round++) {
-                group.writeUnder(Fault.values()[(int) episode.numbers.below(Fault.values().length)]);
+                group.writeUnderAFault(episode.numbers.pick(10, 500));
             }
         }
     }
 
-    private void writeUnder(Fault fault) {
+    /** Writes one command, which must succeed and be the only one that is applied. */
+    void write(Supplier<CompletableFuture<ProposalResult>> call) {
+        long value = episode.await(call.get()).value();
+        episode.require(value == ++count, () -> "command " + count + " was applied as number " + value);
+    }
+
+    GroupCaller client() {
+        return process.client();
+    }
+
+    /** @param leadMs how long the callers write before the fault begins */
+    void writeUnderAFault(long leadMs) {
+        Fault fault = Fault.values()[(int) episode.numbers.below(Fault.values().length)];
         episode.await(episode.host(2).transferLeadership(GROUP, 1, Episode.TIMEOUT));
         episode.stage.setDelays(episode.numbers.pick(0, 0, 5, 40));
         Map<String, GroupCaller> callers =
@@ -70,7 +83,7 @@ final class OrderedWrites {
         if (fault != Fault.LEADER_CRASHES && fault != Fault.LEADER_RESTARTS) {
             callers.put("h1", episode.host(1));
         }
-        writeFor(callers, episode.numbers.pick(10, 500));
+        writeFor(callers, leadMs);
         inject(fault);
         writeFor(callers, OUTAGE_MS);
         episode.stage.heal();

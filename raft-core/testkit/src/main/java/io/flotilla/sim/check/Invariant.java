@@ -46,6 +46,7 @@ public enum Invariant {
     APPLIED_ONCE("a command that was proposed once is committed at most once"),
     ACKNOWLEDGED_STAYS("an acknowledged command is committed"),
     CALL_ORDER("one caller's default proposals that succeed are applied in the order of their calls"),
+    SESSIONS_EXPIRE("a group closes the managed sessions that are long unused, and no call fails for that"),
     NO_PHANTOMS("a command that was rejected or never proposed is not committed"),
     CALLS_END("every call completes once, in time, with its own result"),
 
