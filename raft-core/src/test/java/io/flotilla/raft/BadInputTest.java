@@ -5,8 +5,8 @@ import static io.flotilla.raft.Solo.UID;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import io.flotilla.chaos.DurableImage;
-import io.flotilla.chaos.ProtocolNode;
+import io.flotilla.schedules.DurableImage;
+import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Membership;
@@ -141,7 +141,7 @@ class BadInputTest {
                 membership,
                 new DurableImage(UID),
                 new io.flotilla.testkit.SeededRandom(1),
-                io.flotilla.chaos.Checks.NONE);
+                io.flotilla.schedules.Checks.NONE);
         node.step(new LocalInput.Campaign());
         node.sync();
         node.step(new io.flotilla.model.Message.VoteResponse(GROUP, UID, 3, 1, 1, true));
@@ -163,7 +163,7 @@ class BadInputTest {
                 joint,
                 new DurableImage(UID),
                 new io.flotilla.testkit.SeededRandom(1),
-                io.flotilla.chaos.Checks.NONE);
+                io.flotilla.schedules.Checks.NONE);
         node.step(new LocalInput.Campaign());
         node.sync();
         node.step(new io.flotilla.model.Message.VoteResponse(GROUP, UID, 2, 1, 1, true));
@@ -187,7 +187,7 @@ class BadInputTest {
                 others,
                 new DurableImage(UID),
                 new io.flotilla.testkit.SeededRandom(1),
-                io.flotilla.chaos.Checks.NONE);
+                io.flotilla.schedules.Checks.NONE);
         node.step(new LocalInput.Campaign());
         node.advanceTo(100 * Solo.TIMEOUT);
         assertThat(node.raft().role()).isEqualTo(RoleKind.FOLLOWER);

@@ -1,13 +1,13 @@
 package io.flotilla.raft;
 
-import static io.flotilla.chaos.ProtocolCluster.stores;
-import static io.flotilla.chaos.ProtocolCluster.voters;
+import static io.flotilla.schedules.ProtocolCluster.stores;
+import static io.flotilla.schedules.ProtocolCluster.voters;
 import static io.flotilla.raft.Solo.GROUP;
 import static io.flotilla.raft.Solo.UID;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.chaos.ProtocolCluster;
-import io.flotilla.chaos.ProtocolNode;
+import io.flotilla.schedules.ProtocolCluster;
+import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Member;

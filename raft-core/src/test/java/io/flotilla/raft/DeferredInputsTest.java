@@ -1,13 +1,13 @@
 package io.flotilla.raft;
 
-import static io.flotilla.chaos.ProtocolCluster.GROUP_ID;
-import static io.flotilla.chaos.ProtocolCluster.GROUP_UID;
+import static io.flotilla.schedules.ProtocolCluster.GROUP_ID;
+import static io.flotilla.schedules.ProtocolCluster.GROUP_UID;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaFieldAccess;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import io.flotilla.chaos.ProtocolCluster;
+import io.flotilla.schedules.ProtocolCluster;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryBlockBuilder;
 import io.flotilla.model.EntryKind;

@@ -4,8 +4,8 @@ import static io.flotilla.raft.Solo.UID;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import io.flotilla.chaos.DurableImage;
-import io.flotilla.chaos.ProtocolNode;
+import io.flotilla.schedules.DurableImage;
+import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.model.HardState;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Message.HeartbeatResponse;

@@ -5,8 +5,8 @@ import static io.flotilla.raft.Solo.TIMEOUT;
 import static io.flotilla.raft.Solo.UID;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.chaos.ProtocolCluster;
-import io.flotilla.chaos.ProtocolNode;
+import io.flotilla.schedules.ProtocolCluster;
+import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.model.HardState;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Message.Heartbeat;
@@ -364,9 +364,9 @@ class ElectionTest {
         ProtocolNode learner = new ProtocolNode(
                 ProtocolCluster.config(3),
                 ProtocolCluster.membership(2, 1),
-                new io.flotilla.chaos.DurableImage(UID),
+                new io.flotilla.schedules.DurableImage(UID),
                 new io.flotilla.testkit.SeededRandom(1),
-                io.flotilla.chaos.Checks.NONE);
+                io.flotilla.schedules.Checks.NONE);
         assertThat(learner.raft().role()).isEqualTo(RoleKind.LEARNER);
         learner.step(new LocalInput.Campaign());
         learner.advanceTo(100 * TIMEOUT);

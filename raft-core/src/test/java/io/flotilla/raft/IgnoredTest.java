@@ -4,10 +4,10 @@ import static io.flotilla.raft.Solo.GROUP;
 import static io.flotilla.raft.Solo.UID;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.chaos.Checks;
-import io.flotilla.chaos.DurableImage;
-import io.flotilla.chaos.ProtocolCluster;
-import io.flotilla.chaos.ProtocolNode;
+import io.flotilla.schedules.Checks;
+import io.flotilla.schedules.DurableImage;
+import io.flotilla.schedules.ProtocolCluster;
+import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.model.HardState;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Message;

@@ -2,8 +2,8 @@ package io.flotilla.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.chaos.ProtocolCluster;
-import io.flotilla.chaos.ProtocolNode;
+import io.flotilla.schedules.ProtocolCluster;
+import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Membership;
 import io.flotilla.model.Message;

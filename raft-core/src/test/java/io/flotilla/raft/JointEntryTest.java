@@ -1,10 +1,10 @@
 package io.flotilla.raft;
 
-import static io.flotilla.chaos.ProtocolCluster.stores;
-import static io.flotilla.chaos.ProtocolCluster.voters;
+import static io.flotilla.schedules.ProtocolCluster.stores;
+import static io.flotilla.schedules.ProtocolCluster.voters;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.chaos.ProtocolNode;
+import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.model.LocalInput;
 import org.junit.jupiter.api.Test;
 

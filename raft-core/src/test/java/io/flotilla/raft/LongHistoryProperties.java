@@ -2,7 +2,7 @@ package io.flotilla.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.chaos.ChaosRun;
+import io.flotilla.schedules.ChaosRun;
 import io.flotilla.sim.run.Replay;
 import net.jqwik.api.AfterFailureMode;
 import net.jqwik.api.Example;

@@ -5,8 +5,8 @@ import static io.flotilla.raft.Solo.UID;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import io.flotilla.chaos.ProtocolCluster;
-import io.flotilla.chaos.ProtocolNode;
+import io.flotilla.schedules.ProtocolCluster;
+import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.codec.MembershipCodec;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryBlockBuilder;
@@ -146,9 +146,9 @@ class MembershipLogTest {
         return new ProtocolNode(
                 Solo.config(false, true),
                 new Membership(voters, learners, new TreeMap<>(), new TreeSet<>()),
-                new io.flotilla.chaos.DurableImage(UID),
+                new io.flotilla.schedules.DurableImage(UID),
                 new io.flotilla.testkit.SeededRandom(1),
-                io.flotilla.chaos.Checks.NONE);
+                io.flotilla.schedules.Checks.NONE);
     }
 
     @Test

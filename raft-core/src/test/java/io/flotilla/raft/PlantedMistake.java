@@ -159,7 +159,7 @@ enum PlantedMistake {
 
         @Override
         protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-            if (!name.startsWith("io.flotilla.raft.") && !name.startsWith("io.flotilla.chaos.")) {
+            if (!name.startsWith("io.flotilla.raft.") && !name.startsWith("io.flotilla.schedules.")) {
                 return super.loadClass(name, resolve);
             }
             Class<?> loaded = findLoadedClass(name);

@@ -2,8 +2,8 @@ package io.flotilla.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.chaos.Schedule;
-import io.flotilla.chaos.Schedules;
+import io.flotilla.schedules.Schedule;
+import io.flotilla.schedules.Schedules;
 import java.io.IOException;
 import java.net.URLClassLoader;
 import java.nio.file.Path;

@@ -1,11 +1,11 @@
 package io.flotilla.raft;
 
-import io.flotilla.chaos.Guarantee;
-import io.flotilla.chaos.Schedule;
-import io.flotilla.chaos.ScheduleReport;
-import io.flotilla.chaos.ScheduleRun;
-import io.flotilla.chaos.Schedules;
-import io.flotilla.chaos.Situation;
+import io.flotilla.schedules.Guarantee;
+import io.flotilla.schedules.Schedule;
+import io.flotilla.schedules.ScheduleReport;
+import io.flotilla.schedules.ScheduleRun;
+import io.flotilla.schedules.Schedules;
+import io.flotilla.schedules.Situation;
 import net.jqwik.api.AfterFailureMode;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;

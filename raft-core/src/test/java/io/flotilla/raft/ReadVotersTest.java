@@ -2,7 +2,7 @@ package io.flotilla.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.chaos.ProtocolNode;
+import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Message.Heartbeat;
 import io.flotilla.model.Update.ReadReady;

@@ -1,11 +1,11 @@
 package io.flotilla.raft;
 
-import static io.flotilla.chaos.ProtocolCluster.stores;
-import static io.flotilla.chaos.ProtocolCluster.voters;
+import static io.flotilla.schedules.ProtocolCluster.stores;
+import static io.flotilla.schedules.ProtocolCluster.voters;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.chaos.ProtocolCluster;
-import io.flotilla.chaos.ProtocolNode;
+import io.flotilla.schedules.ProtocolCluster;
+import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.model.KnownStores;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Member;

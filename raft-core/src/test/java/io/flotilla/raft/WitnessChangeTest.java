@@ -1,15 +1,15 @@
 package io.flotilla.raft;
 
-import static io.flotilla.chaos.ProtocolCluster.ELECTION_TIMEOUT_NS;
-import static io.flotilla.chaos.ProtocolCluster.GROUP_UID;
-import static io.flotilla.chaos.ProtocolCluster.stores;
-import static io.flotilla.chaos.ProtocolCluster.voters;
+import static io.flotilla.schedules.ProtocolCluster.ELECTION_TIMEOUT_NS;
+import static io.flotilla.schedules.ProtocolCluster.GROUP_UID;
+import static io.flotilla.schedules.ProtocolCluster.stores;
+import static io.flotilla.schedules.ProtocolCluster.voters;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.chaos.Checks;
-import io.flotilla.chaos.DurableImage;
-import io.flotilla.chaos.ProtocolCluster;
-import io.flotilla.chaos.ProtocolNode;
+import io.flotilla.schedules.Checks;
+import io.flotilla.schedules.DurableImage;
+import io.flotilla.schedules.ProtocolCluster;
+import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.model.EntryKind;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.LocalInput;

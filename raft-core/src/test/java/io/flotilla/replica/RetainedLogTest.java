@@ -1,14 +1,14 @@
 package io.flotilla.replica;
 
-import static io.flotilla.chaos.ProtocolCluster.GROUP_ID;
-import static io.flotilla.chaos.ProtocolCluster.GROUP_UID;
+import static io.flotilla.schedules.ProtocolCluster.GROUP_ID;
+import static io.flotilla.schedules.ProtocolCluster.GROUP_UID;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.chaos.Checks;
-import io.flotilla.chaos.DurableImage;
-import io.flotilla.chaos.ProtocolCluster;
-import io.flotilla.chaos.ProtocolNode;
+import io.flotilla.schedules.Checks;
+import io.flotilla.schedules.DurableImage;
+import io.flotilla.schedules.ProtocolCluster;
+import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.model.HardState;
 import io.flotilla.model.Message;

@@ -2,9 +2,9 @@ package io.flotilla.transcript;
 
 import static java.util.Objects.requireNonNull;
 
-import io.flotilla.chaos.DurableImage;
-import io.flotilla.chaos.ProtocolCluster;
-import io.flotilla.chaos.ProtocolNode;
+import io.flotilla.schedules.DurableImage;
+import io.flotilla.schedules.ProtocolCluster;
+import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.HardState;
 import io.flotilla.model.LocalInput;

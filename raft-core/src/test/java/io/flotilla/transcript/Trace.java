@@ -1,8 +1,8 @@
 package io.flotilla.transcript;
 
-import io.flotilla.chaos.Checks;
-import io.flotilla.chaos.ProtocolNode;
-import io.flotilla.chaos.SafetyChecks;
+import io.flotilla.schedules.Checks;
+import io.flotilla.schedules.ProtocolNode;
+import io.flotilla.schedules.SafetyChecks;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.HardState;
 import io.flotilla.model.LogWrite;
