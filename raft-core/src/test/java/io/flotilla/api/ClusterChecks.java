@@ -1,6 +1,6 @@
 package io.flotilla.api;
 
-import static io.flotilla.api.Cluster.TIMEOUT;
+import static io.flotilla.api.ModelledCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.HostHealth;
@@ -15,7 +15,7 @@ final class ClusterChecks {
      * Waits for connections, elections and removals, then checks the invariants. Waits for replication only in groups
      * with a witness, so the next operation can meet replicas that are behind.
      */
-    static void settle(Cluster cluster) {
+    static void settle(ModelledCluster cluster) {
         cluster.awaitUntil("reachable hosts are connected", () -> isConnected(cluster));
         for (GroupModel group : cluster.allGroups) {
             awaitDeletions(cluster, group);
@@ -29,11 +29,11 @@ final class ClusterChecks {
         checkInvariants(cluster);
     }
 
-    private static void awaitDeletions(Cluster cluster, GroupModel group) {
+    private static void awaitDeletions(ModelledCluster cluster, GroupModel group) {
         if (group.members.isEmpty() && group.tombstones.stream().noneMatch(cluster::isReachable)) {
             return; // no reachable host knows that the group was destroyed
         }
-        for (String host : Cluster.hosts(cluster::isReachable)) {
+        for (String host : ModelledCluster.hosts(cluster::isReachable)) {
             boolean started =
                     group.state(host) == ReplicaState.RUNNING || group.state(host) == ReplicaState.QUARANTINED;
             if (started && !group.members.containsKey(host)) {
@@ -44,7 +44,7 @@ final class ClusterChecks {
         }
     }
 
-    static boolean isDeleted(Cluster cluster, GroupModel group, String host) {
+    static boolean isDeleted(ModelledCluster cluster, GroupModel group, String host) {
         ListMachines machines = cluster.machines(group, host);
         return !machines.isOpen()
                 && !cluster.isRecorded(group, host)
@@ -52,21 +52,21 @@ final class ClusterChecks {
     }
 
     /** A group with a witness survives the loss of its leader only after another voter has caught up. */
-    private static void awaitSecondCopy(Cluster cluster, GroupModel group) {
+    private static void awaitSecondCopy(ModelledCluster cluster, GroupModel group) {
         if (group.members.containsValue(MemberRole.WITNESS)) {
             cluster.servingVoters(group).forEach(host -> cluster.read(group, host));
-            cluster.stage.runFor(3 * Cluster.LAG_MS); // the leader receives the acknowledgements
+            cluster.stage.runFor(3 * ModelledCluster.LAG_MS); // the leader receives the acknowledgements
         }
     }
 
-    private static boolean isConnected(Cluster cluster) {
-        return Cluster.hosts(cluster::isReachable).stream()
+    private static boolean isConnected(ModelledCluster cluster) {
+        return ModelledCluster.hosts(cluster::isReachable).stream()
                 .flatMap(host -> cluster.host(host).info().connections().entrySet().stream())
                 .allMatch(peer ->
                         !cluster.isReachable(peer.getKey()) || peer.getValue().connected());
     }
 
-    private static boolean hasLeader(Cluster cluster, GroupModel group) {
+    private static boolean hasLeader(ModelledCluster cluster, GroupModel group) {
         String leader = cluster.leader(group);
         return cluster.serves(group, leader)
                 && group.isVoter(leader)
@@ -77,13 +77,13 @@ final class ClusterChecks {
                         == 1;
     }
 
-    private static void checkInvariants(Cluster cluster) {
+    private static void checkInvariants(ModelledCluster cluster) {
         cluster.stage
                 .hosts()
                 .forEach((name, host) ->
                         assertThat(host.health().live()).as("%s is live", name).isTrue());
         for (GroupModel group : cluster.allGroups) {
-            for (String host : Cluster.HOSTS) {
+            for (String host : ModelledCluster.HOSTS) {
                 assertThat(cluster.machines(group, host).violations)
                         .as("group %d on %s", group.id, host)
                         .isEmpty();
@@ -91,7 +91,7 @@ final class ClusterChecks {
         }
     }
 
-    private static boolean isHealthy(Cluster cluster, String host) {
+    private static boolean isHealthy(ModelledCluster cluster, String host) {
         HostHealth health = cluster.host(host).health();
         long singleCopies = cluster.groups.stream()
                 .filter(group -> group.hasSingleCopy() && group.isVoter(host))
@@ -103,15 +103,15 @@ final class ClusterChecks {
     }
 
     /** Ends all faults. Every member must then serve the model, and every host must be healthy and close cleanly. */
-    static void finish(Cluster cluster) {
+    static void finish(ModelledCluster cluster) {
         cluster.log("final check");
-        Cluster.HOSTS.forEach(host -> HostOperations.restore(cluster, host));
+        ModelledCluster.HOSTS.forEach(host -> HostOperations.restore(cluster, host));
         for (GroupModel group : cluster.allGroups) {
-            Cluster.HOSTS.forEach(host -> ReplicaOperations.restore(cluster, group, host));
+            ModelledCluster.HOSTS.forEach(host -> ReplicaOperations.restore(cluster, group, host));
         }
         settle(cluster);
         for (GroupModel group : cluster.groups) {
-            Cluster.HOSTS.forEach(host -> DataOperations.write(cluster, group, host, ListMachines.HEADER_BYTES));
+            ModelledCluster.HOSTS.forEach(host -> DataOperations.write(cluster, group, host, ListMachines.HEADER_BYTES));
             group.sessions.forEach(session -> session.repeatAll(cluster.leader(group)));
             for (String host : cluster.serving(group)) {
                 assertThat(cluster.read(group, host))
@@ -122,11 +122,11 @@ final class ClusterChecks {
                         .isEqualTo(group.members);
             }
         }
-        Cluster.HOSTS.forEach(host -> GroupOperations.checkRecorded(cluster, host));
+        ModelledCluster.HOSTS.forEach(host -> GroupOperations.checkRecorded(cluster, host));
 
         cluster.awaitUntil(
-                "every host is healthy", () -> Cluster.HOSTS.stream().allMatch(host -> isHealthy(cluster, host)));
-        Cluster.HOSTS.forEach(host -> HostOperations.shutDown(cluster, host, true));
+                "every host is healthy", () -> ModelledCluster.HOSTS.stream().allMatch(host -> isHealthy(cluster, host)));
+        ModelledCluster.HOSTS.forEach(host -> HostOperations.shutDown(cluster, host, true));
         checkInvariants(cluster);
     }
 }

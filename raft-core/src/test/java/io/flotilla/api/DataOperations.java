@@ -1,7 +1,7 @@
 package io.flotilla.api;
 
-import static io.flotilla.api.Cluster.SHORT_TIMEOUT;
-import static io.flotilla.api.Cluster.TIMEOUT;
+import static io.flotilla.api.ModelledCluster.SHORT_TIMEOUT;
+import static io.flotilla.api.ModelledCluster.TIMEOUT;
 import static io.flotilla.api.ListMachines.HEADER_BYTES;
 import static io.flotilla.api.ListMachines.QUERY;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -38,7 +38,7 @@ final class DataOperations {
 
     private DataOperations() {}
 
-    static ProposalResult write(Cluster cluster, GroupModel group, String host, int commandBytes) {
+    static ProposalResult write(ModelledCluster cluster, GroupModel group, String host, int commandBytes) {
         int id = cluster.nextCommandId();
         cluster.log("group " + group.id + " on " + host + ": propose " + id + ", " + commandBytes + " bytes");
         byte[] command = ListMachines.command(id, commandBytes, 0);

@@ -1,6 +1,6 @@
 package io.flotilla.api;
 
-import static io.flotilla.api.Cluster.TIMEOUT;
+import static io.flotilla.api.ModelledCluster.TIMEOUT;
 import static io.flotilla.api.ListMachines.QUERY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -39,7 +39,7 @@ final class GroupOperations {
     private GroupOperations() {}
 
     private static GroupModel addGroup(Step step) {
-        List<String> hosts = new ArrayList<>(Cluster.hosts(step.cluster::isReachable));
+        List<String> hosts = new ArrayList<>(ModelledCluster.hosts(step.cluster::isReachable));
         while (hosts.size() > step.cluster.setup.voters()) {
             hosts.remove(step.pick(hosts));
         }
@@ -50,16 +50,16 @@ final class GroupOperations {
 
     /** Destroys a group, and bootstraps another if it was the last. */
     private static void destroy(Step step) {
-        Cluster cluster = step.cluster;
+        ModelledCluster cluster = step.cluster;
         GroupModel group = step.group;
         cluster.await(step.on(step.proposer(), "destroy").groups().destroy(group.id, TIMEOUT));
         group.tombstones.addAll(cluster.active(group));
         group.members.clear();
         cluster.groups.remove(group);
         for (String host :
-                Cluster.hosts(each -> cluster.isReachable(each) && group.state(each) == ReplicaState.QUARANTINED)) {
+                ModelledCluster.hosts(each -> cluster.isReachable(each) && group.state(each) == ReplicaState.QUARANTINED)) {
             // A quarantined replica is deleted now if it has run since its host started, and otherwise when it resumes.
-            cluster.stage.runFor(3 * Cluster.LAG_MS);
+            cluster.stage.runFor(3 * ModelledCluster.LAG_MS);
             if (ClusterChecks.isDeleted(cluster, group, host)) {
                 group.setState(host, ReplicaState.ABSENT);
             }
@@ -76,7 +76,7 @@ final class GroupOperations {
     }
 
     private static void callDestroyed(Step step) {
-        Cluster cluster = step.cluster;
+        ModelledCluster cluster = step.cluster;
         GroupModel group = step.pick(cluster.allGroups.stream()
                 .filter(each -> each.tombstones.stream().anyMatch(cluster::isReachable))
                 .toList());
@@ -96,7 +96,7 @@ final class GroupOperations {
 
     /** The copy has the data, but neither the sessions nor the lease. */
     private static void importCopy(Step step) {
-        Cluster cluster = step.cluster;
+        ModelledCluster cluster = step.cluster;
         step.require(cluster.groups.size() < MAX_GROUPS);
         GroupModel copy = SnapshotOperations.withExport(step, step.member(), true, file -> {
             GroupModel group = addGroup(step);
@@ -143,7 +143,7 @@ final class GroupOperations {
     }
 
     private static void deleteReplica(Step step) {
-        Cluster cluster = step.cluster;
+        ModelledCluster cluster = step.cluster;
         GroupModel group = step.group;
         String host = ReplicaOperations.expendable(step);
         MembershipOperations.requireQuorum(step, group.membersWithout(host));
@@ -158,14 +158,14 @@ final class GroupOperations {
             HostOperations.restart(step, List.of(host));
         }
         ClusterChecks.settle(cluster);
-        cluster.stage.runFor(5 * Cluster.LAG_MS);
+        cluster.stage.runFor(5 * ModelledCluster.LAG_MS);
         checkRecorded(cluster, host);
         group.accepting.clear();
         cluster.await(step.on(step.anyHost(), "removeMember " + host).groups().removeMember(group.id, host, TIMEOUT));
         group.members.remove(host);
     }
 
-    static void checkRecorded(Cluster cluster, String host) {
+    static void checkRecorded(ModelledCluster cluster, String host) {
         List<RecordedReplica> recorded = cluster.host(host).groups().recorded();
         assertThat(recorded)
                 .as("replicas on %s", host)
@@ -187,7 +187,7 @@ final class GroupOperations {
 
     /** A wrong factory fails only its own group, which the next call starts. */
     private static void startAll(Step step) {
-        Cluster cluster = step.cluster;
+        ModelledCluster cluster = step.cluster;
         String host = step.member();
         ReplicaOperations.stop(step, host);
         Groups groups = step.on(host, "startAll").groups();

@@ -1,6 +1,6 @@
 package io.flotilla.api;
 
-import static io.flotilla.api.Cluster.TIMEOUT;
+import static io.flotilla.api.ModelledCluster.TIMEOUT;
 import static io.flotilla.api.ListMachines.HEADER_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
@@ -9,7 +9,7 @@ import io.flotilla.FlotillaException.Stopped;
 import io.flotilla.GroupInfo;
 import io.flotilla.NodeHost;
 import io.flotilla.Routing;
-import io.flotilla.api.Cluster.HostState;
+import io.flotilla.api.ModelledCluster.HostState;
 import io.flotilla.api.GroupModel.ReplicaState;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
@@ -32,13 +32,13 @@ final class HostOperations {
                     16,
                     step -> restore(step.cluster, step.pickHost(host -> step.cluster.state(host) != HostState.UP))),
             new Operation("restart", 8, step -> restart(step, List.of(step.pickHost(step.cluster::isReachable)))),
-            new Operation("restart all", 12, step -> restart(step, Cluster.hosts(step.cluster::isReachable))),
+            new Operation("restart all", 12, step -> restart(step, ModelledCluster.hosts(step.cluster::isReachable))),
             new Operation("inspect", 3, HostOperations::inspect));
 
     private HostOperations() {}
 
     /** Whether every group keeps a quorum without the host. */
-    static boolean isExpendable(Cluster cluster, String host) {
+    static boolean isExpendable(ModelledCluster cluster, String host) {
         return cluster.isReachable(host)
                 && cluster.groups.stream().allMatch(group -> cluster.hasQuorumWithout(group, host));
     }
@@ -67,19 +67,19 @@ final class HostOperations {
         });
     }
 
-    static void shutDown(Cluster cluster, String host, boolean clean) {
+    static void shutDown(ModelledCluster cluster, String host, boolean clean) {
         cluster.log((clean ? "close " : "crash ") + host);
         if (clean) {
             close(cluster, host);
         }
         cluster.stage.crash(host);
         // Reset the peers' connections. On a half-open one, a later call could rightly fail with an unknown outcome.
-        Cluster.hosts(peer -> !peer.equals(host)).forEach(peer -> cluster.stage.setCut(peer, host, true));
+        ModelledCluster.hosts(peer -> !peer.equals(host)).forEach(peer -> cluster.stage.setCut(peer, host, true));
         cluster.allGroups.forEach(group -> cluster.machines(group, host).crash());
         cluster.setState(host, HostState.DOWN);
     }
 
-    private static void close(Cluster cluster, String host) {
+    private static void close(ModelledCluster cluster, String host) {
         NodeHost node = cluster.host(host);
         node.close();
         node.close(); // idempotent
@@ -95,7 +95,7 @@ final class HostOperations {
     }
 
     /** Ends the host's fault. A host that was down starts the replicas it had, including those removed meanwhile. */
-    static void restore(Cluster cluster, String host) {
+    static void restore(ModelledCluster cluster, String host) {
         if (cluster.state(host) == HostState.UP) {
             return;
         }
@@ -125,10 +125,10 @@ final class HostOperations {
         String host = step.member();
         NodeHost node = step.on(host, "setAddresses and inspect");
         Map<String, String> peers = new TreeMap<>();
-        Cluster.hosts(peer -> !peer.equals(host)).forEach(peer -> peers.put(peer, Cluster.address(peer)));
+        ModelledCluster.hosts(peer -> !peer.equals(host)).forEach(peer -> peers.put(peer, ModelledCluster.address(peer)));
         node.setAddresses(peers);
         assertThat(node.addresses()).containsAllEntriesOf(peers);
-        assertThat(node.localAddress()).isEqualTo(Cluster.address(host));
+        assertThat(node.localAddress()).isEqualTo(ModelledCluster.address(host));
         assertThat(node.info().groups()).extracting(GroupInfo::groupId).contains(step.group.id);
         assertThat(node.status()).isNotBlank();
         assertThat(node.warnings()).isEmpty();

@@ -1,6 +1,6 @@
 package io.flotilla.api;
 
-import static io.flotilla.api.Cluster.TIMEOUT;
+import static io.flotilla.api.ModelledCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
@@ -76,14 +76,14 @@ final class InFlightWrites {
             }
         }
         ClusterChecks.settle(step.cluster);
-        step.cluster.stage.runFor(10 * Cluster.LAG_MS); // proposals with an unknown outcome can still commit
+        step.cluster.stage.runFor(10 * ModelledCluster.LAG_MS); // proposals with an unknown outcome can still commit
         compareWithGroup();
         retried.forEach(this::checkRetried);
     }
 
     /** A session write is applied unless its own host failed. A repeat then applies it, but never a second time. */
     private void checkRetried(Retried each) {
-        Cluster cluster = step.cluster;
+        ModelledCluster cluster = step.cluster;
         cluster.covered.add("session write during a fault");
         if (cluster.routes(step.group, each.host) && cluster.host(each.host).equals(each.write.host)) {
             assertThat(step.group.data).contains(each.write.id);

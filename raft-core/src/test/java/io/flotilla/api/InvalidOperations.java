@@ -1,6 +1,6 @@
 package io.flotilla.api;
 
-import static io.flotilla.api.Cluster.TIMEOUT;
+import static io.flotilla.api.ModelledCluster.TIMEOUT;
 import static io.flotilla.api.ListMachines.HEADER_BYTES;
 import static io.flotilla.api.ListMachines.QUERY;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -55,10 +55,10 @@ final class InvalidOperations {
     private static void invalidMembership(Step step) {
         NodeHost host = step.on(step.anyHost(), "invalid membership calls");
         long group = step.group.id;
-        for (String outsider : Cluster.hosts(other -> !step.group.members.containsKey(other))) {
+        for (String outsider : ModelledCluster.hosts(other -> !step.group.members.containsKey(other))) {
             assertInvalid(step, () -> host.groups().removeMember(group, outsider, TIMEOUT));
         }
-        List<String> voters = Cluster.hosts(step.group::isVoter);
+        List<String> voters = ModelledCluster.hosts(step.group::isVoter);
         if (!GroupModel.isValid(step.group.membersWithout(voters.get(0)))) {
             assertInvalid(step, () -> host.groups().removeMember(group, voters.get(0), TIMEOUT));
         }
@@ -82,7 +82,7 @@ final class InvalidOperations {
     private static void invalidRequest(Step step) {
         String caller = step.member();
         NodeHost host = step.on(caller, "invalid requests");
-        Cluster cluster = step.cluster;
+        ModelledCluster cluster = step.cluster;
         long group = step.group.id;
         Duration expired = Duration.ofSeconds(step.pick(List.of(0, -1)));
         cluster.assertRefused(
@@ -118,7 +118,7 @@ final class InvalidOperations {
         step.cluster.assertRefused(UnknownGroup.class, () -> host.info(UNKNOWN_GROUP));
     }
 
-    private static void assertNoReplica(Cluster cluster, NodeHost host, long group) {
+    private static void assertNoReplica(ModelledCluster cluster, NodeHost host, long group) {
         cluster.assertRefused(UnknownGroup.class, () -> host.read(group, QUERY, TIMEOUT));
         cluster.assertRefused(UnknownGroup.class, () -> host.staleRead(group, QUERY));
         cluster.assertRefused(

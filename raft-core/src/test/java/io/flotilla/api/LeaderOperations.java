@@ -1,6 +1,6 @@
 package io.flotilla.api;
 
-import static io.flotilla.api.Cluster.TIMEOUT;
+import static io.flotilla.api.ModelledCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException.InvalidRequest;
@@ -30,7 +30,7 @@ final class LeaderOperations {
 
     /** No write may fail, and the host keeps only the groups that have no other voter available. */
     private static void drain(Step step) {
-        Cluster cluster = step.cluster;
+        ModelledCluster cluster = step.cluster;
         String host = step.flip() ? cluster.leader(step.group) : step.proposer();
         List<Long> kept = cluster.groups.stream()
                 .filter(group -> cluster.servingVoters(group).equals(List.of(host)))
@@ -43,17 +43,17 @@ final class LeaderOperations {
         ClusterChecks.settle(cluster);
         assertThat(ledBy(cluster, host)).isEqualTo(kept);
         step.on(host, "undrain").undrain();
-        cluster.stage.runFor(2 * Cluster.LAG_MS); // the peers are notified
+        cluster.stage.runFor(2 * ModelledCluster.LAG_MS); // the peers are notified
     }
 
     private static void balance(Step step) {
-        Cluster cluster = step.cluster;
-        Set<String> preferred = step.flip() ? Set.of() : Set.of(step.pick(Cluster.HOSTS));
+        ModelledCluster cluster = step.cluster;
+        Set<String> preferred = step.flip() ? Set.of() : Set.of(step.pick(ModelledCluster.HOSTS));
         step.cluster.assertRefused(
                 InvalidRequest.class, () -> new LeaderBalancing(BALANCE_INTERVAL, 0, group -> preferred));
         cluster.log("balance with preferred hosts " + preferred);
         cluster.balancing = new LeaderBalancing(BALANCE_INTERVAL, 1, group -> preferred);
-        HostOperations.restart(step, Cluster.hosts(cluster::isReachable));
+        HostOperations.restart(step, ModelledCluster.hosts(cluster::isReachable));
         ClusterChecks.settle(cluster);
         cluster.awaitUntil("leaders are balanced", () -> {
             List<LeaderInfo> before = leaders(cluster);
@@ -66,10 +66,10 @@ final class LeaderOperations {
         cluster.stage.runFor(3 * BALANCE_INTERVAL.toMillis());
         assertThat(leaders(cluster)).as("leaders of a balanced cluster").isEqualTo(balanced);
         cluster.balancing = null;
-        HostOperations.restart(step, Cluster.hosts(cluster::isReachable));
+        HostOperations.restart(step, ModelledCluster.hosts(cluster::isReachable));
     }
 
-    private static boolean isBalanced(Cluster cluster, GroupModel group, Set<String> preferred) {
+    private static boolean isBalanced(ModelledCluster cluster, GroupModel group, Set<String> preferred) {
         String leader = cluster.leader(group);
         List<String> voters = cluster.servingVoters(group);
         if (voters.stream().anyMatch(preferred::contains)) {
@@ -80,14 +80,14 @@ final class LeaderOperations {
                 && voters.stream().allMatch(voter -> ledBy(cluster, voter).size() >= led - 1);
     }
 
-    private static List<Long> ledBy(Cluster cluster, String host) {
+    private static List<Long> ledBy(ModelledCluster cluster, String host) {
         return leaders(cluster).stream()
                 .filter(leader -> leader.hostId().equals(host))
                 .map(LeaderInfo::groupId)
                 .toList();
     }
 
-    private static List<LeaderInfo> leaders(Cluster cluster) {
+    private static List<LeaderInfo> leaders(ModelledCluster cluster) {
         return cluster.groups.stream()
                 .map(group -> cluster.host(cluster.serving(group).get(0)).leader(group.id))
                 .toList();

@@ -1,7 +1,7 @@
 package io.flotilla.api;
 
-import static io.flotilla.api.Cluster.SHORT_TIMEOUT;
-import static io.flotilla.api.Cluster.TIMEOUT;
+import static io.flotilla.api.ModelledCluster.SHORT_TIMEOUT;
+import static io.flotilla.api.ModelledCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException.DeadlineExceeded;
@@ -11,7 +11,7 @@ import io.flotilla.Groups;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.ReplicaRole;
-import io.flotilla.api.Cluster.HostState;
+import io.flotilla.api.ModelledCluster.HostState;
 import io.flotilla.api.GroupModel.ReplicaState;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.model.MemberRole;
@@ -41,7 +41,7 @@ final class MembershipOperations {
     private MembershipOperations() {}
 
     /** Reads the membership linearizably and compares it with the model. */
-    static MembershipEntry check(Cluster cluster, GroupModel group, String host) {
+    static MembershipEntry check(ModelledCluster cluster, GroupModel group, String host) {
         cluster.log("group " + group.id + " on " + host + ": membership");
         MembershipEntry entry = cluster.await(cluster.host(host).membership(group.id, TIMEOUT));
         assertThat(GroupModel.roles(entry.membership())).as("members").isEqualTo(group.members);
@@ -78,7 +78,7 @@ final class MembershipOperations {
                 calls.add(
                         target.containsKey(subject)
                                 ? step.on(callers.get(i), "addMember " + subject)
-                                        .addMember(step.group.id, subject, Cluster.address(subject), TIMEOUT)
+                                        .addMember(step.group.id, subject, ModelledCluster.address(subject), TIMEOUT)
                                 : step.on(callers.get(i), "removeMember " + subject)
                                         .groups()
                                         .removeMember(step.group.id, subject, TIMEOUT));
@@ -103,7 +103,7 @@ final class MembershipOperations {
         String caller = step.anyHost();
         change(step, target, () -> {
             Groups groups = step.on(caller, "setMember " + subject + " " + role).groups();
-            MemberSpec spec = new MemberSpec(role, Cluster.address(subject));
+            MemberSpec spec = new MemberSpec(role, ModelledCluster.address(subject));
             assertThat(GroupModel.roles(step.cluster.await(groups.setMember(step.group.id, subject, spec, TIMEOUT))))
                     .isEqualTo(target);
         });
@@ -111,7 +111,7 @@ final class MembershipOperations {
 
     private static void reconfigure(Step step) {
         SortedMap<String, MemberRole> target = new TreeMap<>(step.group.members);
-        for (String host : Cluster.HOSTS) {
+        for (String host : ModelledCluster.HOSTS) {
             if (step.pick(List.of(false, false, false, false, true))) {
                 target.remove(host);
             } else if (isUsable(step, host) && !step.group.isWitness(host) && step.flip()) {
@@ -159,7 +159,7 @@ final class MembershipOperations {
     /** Starts the joining replicas, makes the calls, and checks that they led to {@code target}. */
     private static void change(Step step, Map<String, MemberRole> target, Runnable calls) {
         InFlightWrites.around(step, () -> {
-            List<String> joining = Cluster.hosts(host -> target.containsKey(host) && step.isVacant(host));
+            List<String> joining = ModelledCluster.hosts(host -> target.containsKey(host) && step.isVacant(host));
             for (String host : joining) {
                 if (step.cluster.setup.resolver() && step.flip()) {
                     step.on(host, "the resolver accepts");
@@ -195,7 +195,7 @@ final class MembershipOperations {
         String absent = step.pickHost(host -> step.group.state(host) == ReplicaState.ABSENT);
         NodeHost host = step.on(step.anyHost(), "addMember " + absent + ", which does not join");
         assertThat(step.cluster.failure(
-                        () -> host.addMember(step.group.id, absent, Cluster.address(absent), SHORT_TIMEOUT)))
+                        () -> host.addMember(step.group.id, absent, ModelledCluster.address(absent), SHORT_TIMEOUT)))
                 .isInstanceOf(DeadlineExceeded.class);
         step.cluster.await(
                 step.flip()
@@ -209,7 +209,7 @@ final class MembershipOperations {
 
     /** A removal that would leave no reachable quorum must stay pending, not stop the group, and be cancellable. */
     private static void cancelRemoval(Step step) {
-        Cluster cluster = step.cluster;
+        ModelledCluster cluster = step.cluster;
         GroupModel group = step.group;
         String needed = step.pickHost(host -> cluster.serves(group, host) && group.isVoter(host));
         SortedMap<String, MemberRole> rest = group.membersWithout(needed);
@@ -257,7 +257,7 @@ final class MembershipOperations {
 
     private static Map<String, MemberSpec> specs(Map<String, MemberRole> members) {
         Map<String, MemberSpec> specs = new TreeMap<>();
-        members.forEach((host, role) -> specs.put(host, new MemberSpec(role, Cluster.address(host))));
+        members.forEach((host, role) -> specs.put(host, new MemberSpec(role, ModelledCluster.address(host))));
         return specs;
     }
 }

@@ -6,7 +6,7 @@ import io.flotilla.statemachine.StateMachineFactory;
 import org.jspecify.annotations.Nullable;
 
 /** The resolver of one host. Accepts only the groups that an operation is adding the host to. */
-record ModelResolver(Cluster cluster, String host) implements ReplicaResolver {
+record ModelResolver(ModelledCluster cluster, String host) implements ReplicaResolver {
     @Override
     public @Nullable StateMachineFactory factory(long groupId) {
         GroupModel group = cluster.group(groupId);

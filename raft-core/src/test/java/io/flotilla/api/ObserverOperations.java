@@ -1,6 +1,6 @@
 package io.flotilla.api;
 
-import static io.flotilla.api.Cluster.TIMEOUT;
+import static io.flotilla.api.ModelledCluster.TIMEOUT;
 import static io.flotilla.api.ListMachines.HEADER_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -23,7 +23,7 @@ final class ObserverOperations {
 
     /** Events may skip states, but must end at the latest. */
     private static void events(Step step) {
-        Cluster cluster = step.cluster;
+        ModelledCluster cluster = step.cluster;
         step.require(cluster.setup.observed());
         long group = step.group.id;
         String host = step.member();
@@ -49,11 +49,11 @@ final class ObserverOperations {
 
     /** Each request is counted once, and only on the host of its caller. */
     private static void metrics(Step step) {
-        Cluster cluster = step.cluster;
+        ModelledCluster cluster = step.cluster;
         step.require(cluster.setup.observed());
         String host = step.proposer();
         HostObserver leader = cluster.observer(cluster.leader(step.group));
-        Cluster.HOSTS.forEach(each -> cluster.observer(each).requests.clear());
+        ModelledCluster.HOSTS.forEach(each -> cluster.observer(each).requests.clear());
         NodeHost node = step.on(host, "count requests");
         DataOperations.write(cluster, step.group, host, HEADER_BYTES);
         SessionOperations.write(step, SessionOperations.open(step, host));
@@ -65,7 +65,7 @@ final class ObserverOperations {
         assertThat(cluster.observer(host).requests)
                 .containsExactly(
                         "PROPOSAL ok", "PROPOSAL ok", "READ ok", "READ LookupFailed", "PROPOSAL DeadlineExceeded");
-        assertThat(Cluster.hosts(each -> !cluster.observer(each).requests.isEmpty()))
+        assertThat(ModelledCluster.hosts(each -> !cluster.observer(each).requests.isEmpty()))
                 .containsExactly(host);
         DataOperations.write(cluster, step.group, cluster.leader(step.group), HEADER_BYTES);
         assertThat(leader.lowestSamples).containsOnlyKeys(HostMetrics.Sample.values());

@@ -11,12 +11,12 @@ import net.jqwik.api.state.Transformer;
  * @param weight relative frequency
  */
 record Operation(String name, int weight, Consumer<Step> body) {
-    Action.Independent<Cluster> action() {
+    Action.Independent<ModelledCluster> action() {
         return () -> Arbitraries.randomValue(random -> random.nextLong())
                 .map(seed -> Transformer.mutate(name, cluster -> cluster.traced(() -> run(cluster, seed))));
     }
 
-    private void run(Cluster cluster, long seed) {
+    private void run(ModelledCluster cluster, long seed) {
         try {
             body.accept(new Step(cluster, seed));
         } catch (Step.NotApplicableException e) {

@@ -51,9 +51,9 @@ class PublicApiProperties {
     @PerProperty(CoverageCheck.class)
     @AddLifecycleHook(ReplayHook.class)
     void everySequenceAgreesWithTheModel(
-            @ForAll("sequences") ActionChain<Cluster> sequence, @ForAll("setups") ClusterSetup setup) {
+            @ForAll("sequences") ActionChain<ModelledCluster> sequence, @ForAll("setups") ClusterSetup setup) {
         currentSetup = setup;
-        Cluster cluster = sequence.run();
+        ModelledCluster cluster = sequence.run();
         cluster.traced(() -> ClusterChecks.finish(cluster));
         covered.addAll(cluster.covered);
     }
@@ -84,16 +84,16 @@ class PublicApiProperties {
     }
 
     @Provide
-    Arbitrary<ActionChain<Cluster>> sequences() {
-        ActionChainArbitrary<Cluster> chains = ActionChain.startWith(this::startCluster);
+    Arbitrary<ActionChain<ModelledCluster>> sequences() {
+        ActionChainArbitrary<ModelledCluster> chains = ActionChain.startWith(this::startCluster);
         for (Operation operation : OPERATIONS) {
             chains = chains.withAction(operation.weight(), operation.action());
         }
         return chains.withMaxTransformations(STEPS);
     }
 
-    private Cluster startCluster() {
-        Cluster cluster = new Cluster(Objects.requireNonNull(currentSetup));
+    private ModelledCluster startCluster() {
+        ModelledCluster cluster = new ModelledCluster(Objects.requireNonNull(currentSetup));
         cluster.traced(() -> ClusterChecks.settle(cluster));
         return cluster;
     }

@@ -1,7 +1,7 @@
 package io.flotilla.api;
 
-import static io.flotilla.api.Cluster.SHORT_TIMEOUT;
-import static io.flotilla.api.Cluster.TIMEOUT;
+import static io.flotilla.api.ModelledCluster.SHORT_TIMEOUT;
+import static io.flotilla.api.ModelledCluster.TIMEOUT;
 import static io.flotilla.api.ListMachines.HEADER_BYTES;
 import static io.flotilla.api.ListMachines.QUERY;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -18,7 +18,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.ProposalResult;
 import io.flotilla.Reads;
 import io.flotilla.ReplicaRole;
-import io.flotilla.api.Cluster.HostState;
+import io.flotilla.api.ModelledCluster.HostState;
 import io.flotilla.api.ListMachines.ByteQuery;
 import io.flotilla.config.Limits;
 import java.nio.ByteBuffer;
@@ -60,7 +60,7 @@ final class ReadOperations {
     }
 
     private static void invalidByteQuery(Step step) {
-        Cluster cluster = step.cluster;
+        ModelledCluster cluster = step.cluster;
         long group = step.group.id;
         NodeHost host = step.on(
                 step.pickHost(each -> cluster.routes(step.group, each) && !cluster.serves(step.group, each)),
@@ -91,13 +91,13 @@ final class ReadOperations {
 
     /** The leader answers alone while its lease lasts, and no longer once another leader is elected. */
     private static void leaseReadWhileIsolated(Step step) {
-        Cluster cluster = step.cluster;
+        ModelledCluster cluster = step.cluster;
         String leader = cluster.leader(step.group);
-        step.require(step.group.leaseMs > 5 * Cluster.LAG_MS && HostOperations.isExpendable(cluster, leader));
+        step.require(step.group.leaseMs > 5 * ModelledCluster.LAG_MS && HostOperations.isExpendable(cluster, leader));
         Reads reads = step.on(leader, "lease reads").reads();
         for (int i = 0; i < 5; i++) {
             assertCurrent(step, reads.withLease(step.group.id, QUERY, TIMEOUT));
-            cluster.stage.runFor(Cluster.LAG_MS);
+            cluster.stage.runFor(ModelledCluster.LAG_MS);
         }
         cluster.setState(leader, HostState.ISOLATED);
         assertCurrent(step, reads.withLease(step.group.id, QUERY, TIMEOUT));
@@ -180,7 +180,7 @@ final class ReadOperations {
     }
 
     private static void onWitness(Step step) {
-        Cluster cluster = step.cluster;
+        ModelledCluster cluster = step.cluster;
         long group = step.group.id;
         String witness = step.pickHost(host -> cluster.isActive(step.group, host) && step.group.isWitness(host));
         NodeHost host = step.on(witness, "calls that need data");

@@ -1,6 +1,6 @@
 package io.flotilla.api;
 
-import static io.flotilla.api.Cluster.TIMEOUT;
+import static io.flotilla.api.ModelledCluster.TIMEOUT;
 import static io.flotilla.api.ListMachines.QUERY;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -66,7 +66,7 @@ final class ReplicaOperations {
     }
 
     /** Starts the replica if it is stopped or quarantined. */
-    static void restore(Cluster cluster, GroupModel group, String host) {
+    static void restore(ModelledCluster cluster, GroupModel group, String host) {
         if (!isInactive(group, host)) {
             return;
         }

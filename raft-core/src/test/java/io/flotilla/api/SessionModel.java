@@ -1,6 +1,6 @@
 package io.flotilla.api;
 
-import static io.flotilla.api.Cluster.TIMEOUT;
+import static io.flotilla.api.ModelledCluster.TIMEOUT;
 import static io.flotilla.api.ListMachines.HEADER_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -28,11 +28,11 @@ final class SessionModel {
 
     boolean closed;
 
-    private final Cluster cluster;
+    private final ModelledCluster cluster;
     private final GroupModel group;
     private final NodeHost node;
 
-    SessionModel(Cluster cluster, GroupModel group, String host, Session session) {
+    SessionModel(ModelledCluster cluster, GroupModel group, String host, Session session) {
         this.cluster = cluster;
         this.group = group;
         this.host = host;
@@ -85,7 +85,7 @@ final class SessionModel {
     }
 
     /** A new command must be applied. A duplicate must return the first result, or report that it was applied. */
-    static void checkAnswer(Cluster cluster, GroupModel group, int id, CompletableFuture<ProposalResult> call) {
+    static void checkAnswer(ModelledCluster cluster, GroupModel group, int id, CompletableFuture<ProposalResult> call) {
         if (!group.data.contains(id)) {
             DataOperations.commit(group, id, cluster.await(call));
         } else if (cluster.succeeds(call)) {

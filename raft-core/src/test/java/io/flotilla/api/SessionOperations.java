@@ -1,6 +1,6 @@
 package io.flotilla.api;
 
-import static io.flotilla.api.Cluster.TIMEOUT;
+import static io.flotilla.api.ModelledCluster.TIMEOUT;
 import static io.flotilla.api.ListMachines.HEADER_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -100,7 +100,7 @@ final class SessionOperations {
     }
 
     private static void invalidCalls(Step step) {
-        Cluster cluster = step.cluster;
+        ModelledCluster cluster = step.cluster;
         SessionCommand foreign = usable(step).prepare(cluster.nextCommandId());
         SessionModel model = open(step, step.proposer());
         Session session = model.session;

@@ -1,6 +1,6 @@
 package io.flotilla.api;
 
-import static io.flotilla.api.Cluster.TIMEOUT;
+import static io.flotilla.api.ModelledCluster.TIMEOUT;
 import static io.flotilla.api.ListMachines.HEADER_BYTES;
 import static io.flotilla.api.ListMachines.QUERY;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -9,7 +9,7 @@ import io.flotilla.FlotillaException.SnapshotFailed;
 import io.flotilla.NodeHost;
 import io.flotilla.SnapshotInfo;
 import io.flotilla.StoppedHost;
-import io.flotilla.api.Cluster.HostState;
+import io.flotilla.api.ModelledCluster.HostState;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.Limits;
@@ -131,7 +131,7 @@ final class SnapshotOperations {
 
     /** Isolates a member until the log it needs is compacted, and keeps writing while it installs a snapshot. */
     private static void install(Step step) {
-        Cluster cluster = step.cluster;
+        ModelledCluster cluster = step.cluster;
         GroupModel group = step.group;
         String behind =
                 step.pickHost(host -> cluster.serves(group, host) && HostOperations.isExpendable(cluster, host));

@@ -1,7 +1,7 @@
 package io.flotilla.api;
 
 import io.flotilla.NodeHost;
-import io.flotilla.api.Cluster.HostState;
+import io.flotilla.api.ModelledCluster.HostState;
 import io.flotilla.api.GroupModel.ReplicaState;
 import io.flotilla.testkit.SeededRandom;
 import java.util.List;
@@ -12,11 +12,11 @@ final class Step {
     /** Skips an operation whose precondition does not hold. Must be thrown before the operation changes anything. */
     static final class NotApplicableException extends RuntimeException {}
 
-    final Cluster cluster;
+    final ModelledCluster cluster;
     final GroupModel group;
     private final SeededRandom random;
 
-    Step(Cluster cluster, long seed) {
+    Step(ModelledCluster cluster, long seed) {
         this.cluster = cluster;
         this.random = new SeededRandom(seed);
         this.group = pick(cluster.groups);
@@ -38,7 +38,7 @@ final class Step {
     }
 
     String pickHost(Predicate<String> filter) {
-        return pick(Cluster.hosts(filter));
+        return pick(ModelledCluster.hosts(filter));
     }
 
     /** Picks a serving member in any role. */

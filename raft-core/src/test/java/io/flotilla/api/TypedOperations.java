@@ -1,6 +1,6 @@
 package io.flotilla.api;
 
-import static io.flotilla.api.Cluster.TIMEOUT;
+import static io.flotilla.api.ModelledCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.Codec;
@@ -60,7 +60,7 @@ final class TypedOperations {
     }
 
     private static void calls(Step step) {
-        Cluster cluster = step.cluster;
+        ModelledCluster cluster = step.cluster;
         int id = cluster.nextCommandId();
         var anywhere = client(step, step.proposer());
         long index = commit(step, id, anywhere.propose(id, TIMEOUT)).index();
@@ -75,7 +75,7 @@ final class TypedOperations {
     }
 
     private static void session(Step step) {
-        Cluster cluster = step.cluster;
+        ModelledCluster cluster = step.cluster;
         String host = step.proposer();
         var client = client(step, host);
         SessionModel model = new SessionModel(cluster, step.group, host, cluster.await(client.openSession(TIMEOUT)));
@@ -95,7 +95,7 @@ final class TypedOperations {
     }
 
     private static void invalidCalls(Step step) {
-        Cluster cluster = step.cluster;
+        ModelledCluster cluster = step.cluster;
         NodeHost host = step.on(step.proposer(), "typed calls with a failing codec");
         Codec<Integer> broken = Codec.of(
                 (value, out) -> {

@@ -1,6 +1,6 @@
 /**
  * A stateful property over the public API, on virtual time. {@code PublicApiProperties} generates sequences of
- * operations, runs them on a {@code Cluster} and compares every answer with a {@code GroupModel}.
+ * operations, runs them on a {@code ModelledCluster} and compares every answer with a {@code GroupModel}.
  *
  * <p>Faults persist across operations, but between operations every group has a quorum and an agreed leader. Valid
  * calls must therefore succeed at the first attempt. Only {@code InFlightWrites}, which race with a fault or a leader

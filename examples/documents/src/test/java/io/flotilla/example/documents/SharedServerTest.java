@@ -45,13 +45,13 @@ class SharedServerTest {
         this.root = root;
     }
 
-    private final class Cluster implements AutoCloseable {
+    private final class ThreeServers implements AutoCloseable {
         final Map<String, ClusterServer> servers = new TreeMap<>();
         private final Map<String, Runnable> closers = new TreeMap<>();
         private final Map<String, String> members = new TreeMap<>();
         private final String name;
 
-        Cluster(String name, String... ids) {
+        ThreeServers(String name, String... ids) {
             this.name = name;
             members.putAll(RealHosts.addressesOf(List.of(ids)));
         }
@@ -120,7 +120,7 @@ class SharedServerTest {
     }
 
     private Path backup(boolean shared) {
-        try (Cluster old = new Cluster("old", "a")) {
+        try (ThreeServers old = new ThreeServers("old", "a")) {
             StoppedServer.bootstrap(old.settings("a"));
             old.startAll(shared);
             for (int group = 1; group <= GROUPS; group++) {
@@ -136,7 +136,7 @@ class SharedServerTest {
     @Test
     void backupIsRestored() {
         Path backup = backup(true);
-        try (Cluster next = new Cluster("new", "a", "b", "c")) {
+        try (ThreeServers next = new ThreeServers("new", "a", "b", "c")) {
             List.of("a", "b", "c").forEach(id -> StoppedServer.restore(next.settings(id), backup, line -> {}));
             next.startAll(true);
             assertThat(next.write("b", 2, 0)).isEqualTo(2);
@@ -147,14 +147,14 @@ class SharedServerTest {
     @ValueSource(booleans = {false, true})
     void backupIsRestoredIntoTheOtherKindOfStore(boolean wasShared) {
         Path backup = backup(wasShared);
-        try (Cluster next = new Cluster("new", "a")) {
+        try (ThreeServers next = new ThreeServers("new", "a")) {
             StoppedServer.restore(next.settings("a"), backup, line -> {});
             next.startAll(!wasShared);
             assertThat(next.write("a", 2, 0)).isEqualTo(2);
         }
     }
 
-    private void damage(Cluster cluster, String id) throws IOException {
+    private void damage(ThreeServers cluster, String id) throws IOException {
         cluster.startAll(true);
         for (int row = 0; row < 30; row++) {
             cluster.write(id, 1 + row % GROUPS, row);
@@ -192,7 +192,7 @@ class SharedServerTest {
 
     @Test
     void damagedStoreIsReplacedAsTheManualSays() throws IOException {
-        try (Cluster cluster = new Cluster("x", "a", "b", "c");
+        try (ThreeServers cluster = new ThreeServers("x", "a", "b", "c");
                 ClusterClient client = cluster.connect()) {
             damage(cluster, "a");
             ClusterAdmin admin = ClusterAdmin.of(client);
@@ -211,7 +211,7 @@ class SharedServerTest {
 
     @Test
     void recoveryContinuesFromTheSoundSurvivor() throws IOException {
-        try (Cluster cluster = new Cluster("x", "a", "b", "c", "d", "e")) {
+        try (ThreeServers cluster = new ThreeServers("x", "a", "b", "c", "d", "e")) {
             damage(cluster, "a");
             List.of("c", "d", "e", "b", "a").forEach(cluster::stop);
             var survivors = Stream.of("a", "b")

@@ -9,7 +9,7 @@ public interface Client extends AutoCloseable {
     /**
      * Runs one read, write or delete, and records it.
      *
-     * @param endpoint below {@link Cluster#endpoints}
+     * @param endpoint below {@link TargetCluster#endpoints}
      * @param value the value of a write; otherwise null
      * @return {@link EventType#OK}; {@link EventType#FAIL} if it certainly had no effect; {@link EventType#INFO} if
      *     its outcome is unknown

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * The nodes, the links between them, and the small disk of the last node. Faults use it from the nemesis' thread;
  * {@link #close} may come from another one.
  */
-public final class Deployment implements Cluster {
+public final class Deployment implements TargetCluster {
     private static final int SMALL_DISK_MB = 192;
     /** The number of Raft groups. */
     public static final int GROUPS = 3;

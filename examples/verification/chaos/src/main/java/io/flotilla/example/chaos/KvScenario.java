@@ -35,7 +35,7 @@ final class KvScenario implements Scenario {
     }
 
     @Override
-    public Cluster cluster() {
+    public TargetCluster cluster() {
         return deployment;
     }
 

@@ -17,7 +17,7 @@ import java.util.function.Consumer;
  * fault lasts a while and is healed; the next may start before all nodes have recovered. The seed fixes the faults and
  * their durations, but not the timing of the processes.
  */
-final class Nemesis<C extends Cluster> {
+final class Nemesis<C extends TargetCluster> {
     private static final int SHORTEST_MS = 1_000;
     private static final int LONGEST_MS = 5_000;
     private static final int RECOVER_PERCENT = 60;

@@ -2,7 +2,7 @@ package io.flotilla.example.chaos;
 
 /** The parts of a run that depend on the service under test: its cluster, its faults, and further load and checks. */
 interface Scenario extends AutoCloseable {
-    Cluster cluster();
+    TargetCluster cluster();
 
     /** Starts the further load and checks, and returns the nemesis. The cluster is ready; the workload starts next. */
     Nemesis<?> begin(Workload workload, Recorder recorder);

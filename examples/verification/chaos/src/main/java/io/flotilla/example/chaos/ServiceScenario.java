@@ -28,7 +28,7 @@ final class ServiceScenario implements Scenario {
     }
 
     @Override
-    public Cluster cluster() {
+    public TargetCluster cluster() {
         return cluster;
     }
 

@@ -35,14 +35,14 @@ public final class Workload {
 
     private static final long LAST_READS_NS = TimeUnit.SECONDS.toNanos(60);
 
-    private final Cluster cluster;
+    private final TargetCluster cluster;
     private final long seed;
     private final Recorder recorder;
     private final List<Thread> threads = new ArrayList<>();
     private final Queue<String> acknowledgedOnce = new ConcurrentLinkedQueue<>();
     private volatile boolean stopped;
 
-    Workload(Cluster cluster, Recorder recorder, long seed) {
+    Workload(TargetCluster cluster, Recorder recorder, long seed) {
         this.cluster = cluster;
         this.seed = seed;
         this.recorder = recorder;

@@ -1,6 +1,6 @@
 package io.flotilla.example.chaos.fault;
 
-import io.flotilla.example.chaos.Cluster;
+import io.flotilla.example.chaos.TargetCluster;
 import java.io.IOException;
 import java.util.Random;
 
@@ -9,7 +9,7 @@ import java.util.Random;
  *
  * @param <C> the kind of cluster that it applies to
  */
-public interface Fault<C extends Cluster> {
+public interface Fault<C extends TargetCluster> {
     /** Returns the name in the results, such as {@code kill}. */
     String kind();
 

@@ -2,7 +2,7 @@ package io.flotilla.example.chaos.service;
 
 import io.flotilla.ClusterClient;
 import io.flotilla.example.chaos.Client;
-import io.flotilla.example.chaos.Cluster;
+import io.flotilla.example.chaos.TargetCluster;
 import io.flotilla.example.chaos.Recorder;
 import io.flotilla.example.infrastructure.Directories;
 import io.flotilla.example.infrastructure.Launcher;
@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The servers of one deployment, with their settings and certificates, and the client that all load shares. */
-public final class ServiceCluster implements Cluster {
+public final class ServiceCluster implements TargetCluster {
     private static final String WRITER = "load";
     private static final String ADMIN = "ops";
 

@@ -32,10 +32,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Five simulated hosts, the models of their groups, and a trace of the calls made so far. */
-final class Cluster {
+final class ModelledCluster {
     enum HostState {
         UP,
-        /** Receives every frame {@link Cluster#LAG_MS} late. Its view is stale, but calls on it must succeed. */
+        /** Receives every frame {@link ModelledCluster#LAG_MS} late. Its view is stale, but calls on it must succeed. */
         LAGGING,
         ISOLATED,
         DOWN
@@ -66,7 +66,7 @@ final class Cluster {
     private final List<String> trace = new ArrayList<>();
     private int lastCommandId;
 
-    Cluster(ClusterSetup setup) {
+    ModelledCluster(ClusterSetup setup) {
         this.setup = setup;
         this.stage =
                 new Stage(HOSTS.size(), setup.seed(), EngineConfig.DEFAULT.withApplyWithStep(setup.applyWithStep()));

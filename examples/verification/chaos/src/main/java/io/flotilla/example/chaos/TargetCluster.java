@@ -3,7 +3,7 @@ package io.flotilla.example.chaos;
 import java.io.IOException;
 
 /** The processes under test, as the workload and the nemesis use them. {@link #close} may come from any thread. */
-public interface Cluster {
+public interface TargetCluster {
     /** Starts every process, and waits until the cluster is ready. */
     void start() throws IOException;
 
