@@ -274,7 +274,7 @@
           <overview>${maven.multiModuleProjectDirectory}/raft-core/src/main/javadoc/overview.html</overview>
           <!-- Internal packages. -->
           <excludePackageNames>io.flotilla.codec:io.flotilla.engine:io.flotilla.engine.*:io.flotilla.host:io.flotilla.host.*:io.flotilla.logdb.journal:io.flotilla.logdb.store:io.flotilla.logdb.wal:io.flotilla.raft:io.flotilla.replica:io.flotilla.report:io.flotilla.request:io.flotilla.rsm:io.flotilla.shards.client:io.flotilla.shards.events:io.flotilla.shards.format:io.flotilla.shards.host:io.flotilla.shards.inspection:io.flotilla.shards.machine:io.flotilla.shards.mailbox:io.flotilla.shards.messages:io.flotilla.shards.move:io.flotilla.shards.partition:io.flotilla.shards.recording:io.flotilla.shards.repair:io.flotilla.shards.search:io.flotilla.shards.timers:io.flotilla.snapshot:io.flotilla.statemachine.directory:io.flotilla.statemachine.managed:io.flotilla.example.*:io.flotilla.compatibility.*</excludePackageNames>
-          <skippedModules>flotilla-bom,flotilla-testkit,flotilla-raft-transport-shaded,flotilla-examples,flotilla-shards-testkit,hello,counters,orders,documents,client,kv,demo,ledger,tenants,ondisk,infrastructure,benchmark,chaos,compatibility</skippedModules>
+          <skippedModules>flotilla-bom,flotilla-testkit,flotilla-raft-transport-shaded,flotilla-examples,flotilla-shards-testkit,hello,counters,orders,documents,client,kv,demo,ledger,tenants,ondisk,infrastructure,benchmark,chaos,integration,compatibility</skippedModules>
         </configuration>
         <executions>
           <execution>

@@ -29,6 +29,7 @@
     <module>verification/infrastructure</module>
     <module>benchmark</module>
     <module>verification/chaos</module>
+    <module>verification/integration</module>
     <module>verification/compatibility</module>
     <module>verification/compatibility/orders</module>
   </modules>

@@ -16,8 +16,6 @@
     <!-- Only the upgrade test of examples/verification/compatibility uses it, from this module's class path. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-cli</artifactId></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-statemachine</artifactId><type>test-jar</type><scope>test</scope></dependency>
-    <!-- Tests the manual's code for metrics. -->
-    <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><scope>runtime</scope></dependency>
   </dependencies>
 
   <build>

@@ -111,7 +111,8 @@ final class ClusterChecks {
         }
         settle(cluster);
         for (GroupModel group : cluster.groups) {
-            ModelledCluster.HOSTS.forEach(host -> DataOperations.write(cluster, group, host, ListMachines.HEADER_BYTES));
+            ModelledCluster.HOSTS.forEach(
+                    host -> DataOperations.write(cluster, group, host, ListMachines.HEADER_BYTES));
             group.sessions.forEach(session -> session.repeatAll(cluster.leader(group)));
             for (String host : cluster.serving(group)) {
                 assertThat(cluster.read(group, host))
@@ -125,7 +126,8 @@ final class ClusterChecks {
         ModelledCluster.HOSTS.forEach(host -> GroupOperations.checkRecorded(cluster, host));
 
         cluster.awaitUntil(
-                "every host is healthy", () -> ModelledCluster.HOSTS.stream().allMatch(host -> isHealthy(cluster, host)));
+                "every host is healthy",
+                () -> ModelledCluster.HOSTS.stream().allMatch(host -> isHealthy(cluster, host)));
         ModelledCluster.HOSTS.forEach(host -> HostOperations.shutDown(cluster, host, true));
         checkInvariants(cluster);
     }

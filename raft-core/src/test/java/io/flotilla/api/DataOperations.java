@@ -1,9 +1,9 @@
 package io.flotilla.api;
 
-import static io.flotilla.api.ModelledCluster.SHORT_TIMEOUT;
-import static io.flotilla.api.ModelledCluster.TIMEOUT;
 import static io.flotilla.api.ListMachines.HEADER_BYTES;
 import static io.flotilla.api.ListMachines.QUERY;
+import static io.flotilla.api.ModelledCluster.SHORT_TIMEOUT;
+import static io.flotilla.api.ModelledCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;

@@ -1,7 +1,7 @@
 package io.flotilla.api;
 
-import static io.flotilla.api.ModelledCluster.TIMEOUT;
 import static io.flotilla.api.ListMachines.QUERY;
+import static io.flotilla.api.ModelledCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -56,8 +56,8 @@ final class GroupOperations {
         group.tombstones.addAll(cluster.active(group));
         group.members.clear();
         cluster.groups.remove(group);
-        for (String host :
-                ModelledCluster.hosts(each -> cluster.isReachable(each) && group.state(each) == ReplicaState.QUARANTINED)) {
+        for (String host : ModelledCluster.hosts(
+                each -> cluster.isReachable(each) && group.state(each) == ReplicaState.QUARANTINED)) {
             // A quarantined replica is deleted now if it has run since its host started, and otherwise when it resumes.
             cluster.stage.runFor(3 * ModelledCluster.LAG_MS);
             if (ClusterChecks.isDeleted(cluster, group, host)) {

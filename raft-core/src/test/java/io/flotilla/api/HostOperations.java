@@ -1,7 +1,7 @@
 package io.flotilla.api;
 
-import static io.flotilla.api.ModelledCluster.TIMEOUT;
 import static io.flotilla.api.ListMachines.HEADER_BYTES;
+import static io.flotilla.api.ModelledCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
@@ -9,8 +9,8 @@ import io.flotilla.FlotillaException.Stopped;
 import io.flotilla.GroupInfo;
 import io.flotilla.NodeHost;
 import io.flotilla.Routing;
-import io.flotilla.api.ModelledCluster.HostState;
 import io.flotilla.api.GroupModel.ReplicaState;
+import io.flotilla.api.ModelledCluster.HostState;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.List;
@@ -125,7 +125,8 @@ final class HostOperations {
         String host = step.member();
         NodeHost node = step.on(host, "setAddresses and inspect");
         Map<String, String> peers = new TreeMap<>();
-        ModelledCluster.hosts(peer -> !peer.equals(host)).forEach(peer -> peers.put(peer, ModelledCluster.address(peer)));
+        ModelledCluster.hosts(peer -> !peer.equals(host))
+                .forEach(peer -> peers.put(peer, ModelledCluster.address(peer)));
         node.setAddresses(peers);
         assertThat(node.addresses()).containsAllEntriesOf(peers);
         assertThat(node.localAddress()).isEqualTo(ModelledCluster.address(host));

@@ -1,8 +1,8 @@
 package io.flotilla.api;
 
-import static io.flotilla.api.ModelledCluster.TIMEOUT;
 import static io.flotilla.api.ListMachines.HEADER_BYTES;
 import static io.flotilla.api.ListMachines.QUERY;
+import static io.flotilla.api.ModelledCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException.DeadlineExceeded;

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 final class ModelledCluster {
     enum HostState {
         UP,
-        /** Receives every frame {@link ModelledCluster#LAG_MS} late. Its view is stale, but calls on it must succeed. */
+        /** Receives every frame {@code LAG_MS} late. Its view is stale, but calls on it must succeed. */
         LAGGING,
         ISOLATED,
         DOWN

@@ -1,7 +1,7 @@
 package io.flotilla.api;
 
-import static io.flotilla.api.ModelledCluster.TIMEOUT;
 import static io.flotilla.api.ListMachines.HEADER_BYTES;
+import static io.flotilla.api.ModelledCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException.DeadlineExceeded;
@@ -65,7 +65,8 @@ final class ObserverOperations {
         assertThat(cluster.observer(host).requests)
                 .containsExactly(
                         "PROPOSAL ok", "PROPOSAL ok", "READ ok", "READ LookupFailed", "PROPOSAL DeadlineExceeded");
-        assertThat(ModelledCluster.hosts(each -> !cluster.observer(each).requests.isEmpty()))
+        assertThat(ModelledCluster.hosts(
+                        each -> !cluster.observer(each).requests.isEmpty()))
                 .containsExactly(host);
         DataOperations.write(cluster, step.group, cluster.leader(step.group), HEADER_BYTES);
         assertThat(leader.lowestSamples).containsOnlyKeys(HostMetrics.Sample.values());

@@ -1,9 +1,9 @@
 package io.flotilla.api;
 
-import static io.flotilla.api.ModelledCluster.SHORT_TIMEOUT;
-import static io.flotilla.api.ModelledCluster.TIMEOUT;
 import static io.flotilla.api.ListMachines.HEADER_BYTES;
 import static io.flotilla.api.ListMachines.QUERY;
+import static io.flotilla.api.ModelledCluster.SHORT_TIMEOUT;
+import static io.flotilla.api.ModelledCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException.DeadlineExceeded;
@@ -18,8 +18,8 @@ import io.flotilla.NodeHost;
 import io.flotilla.ProposalResult;
 import io.flotilla.Reads;
 import io.flotilla.ReplicaRole;
-import io.flotilla.api.ModelledCluster.HostState;
 import io.flotilla.api.ListMachines.ByteQuery;
+import io.flotilla.api.ModelledCluster.HostState;
 import io.flotilla.config.Limits;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

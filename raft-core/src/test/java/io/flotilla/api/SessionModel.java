@@ -1,7 +1,7 @@
 package io.flotilla.api;
 
-import static io.flotilla.api.ModelledCluster.TIMEOUT;
 import static io.flotilla.api.ListMachines.HEADER_BYTES;
+import static io.flotilla.api.ModelledCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;

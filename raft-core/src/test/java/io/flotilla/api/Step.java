@@ -1,8 +1,8 @@
 package io.flotilla.api;
 
 import io.flotilla.NodeHost;
-import io.flotilla.api.ModelledCluster.HostState;
 import io.flotilla.api.GroupModel.ReplicaState;
+import io.flotilla.api.ModelledCluster.HostState;
 import io.flotilla.testkit.SeededRandom;
 import java.util.List;
 import java.util.function.Predicate;

@@ -5,14 +5,14 @@ import static io.flotilla.raft.Solo.UID;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import io.flotilla.schedules.DurableImage;
-import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Membership;
 import io.flotilla.model.Message.Heartbeat;
 import io.flotilla.model.Message.PreVoteResponse;
 import io.flotilla.model.Message.Replicate;
+import io.flotilla.schedules.DurableImage;
+import io.flotilla.schedules.ProtocolNode;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

@@ -1,13 +1,11 @@
 package io.flotilla.raft;
 
-import static io.flotilla.schedules.ProtocolCluster.stores;
-import static io.flotilla.schedules.ProtocolCluster.voters;
 import static io.flotilla.raft.Solo.GROUP;
 import static io.flotilla.raft.Solo.UID;
+import static io.flotilla.schedules.ProtocolCluster.stores;
+import static io.flotilla.schedules.ProtocolCluster.voters;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.schedules.ProtocolCluster;
-import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Member;
@@ -18,6 +16,8 @@ import io.flotilla.model.Message.Removed;
 import io.flotilla.model.Message.Replicate;
 import io.flotilla.model.Message.TimeoutNow;
 import io.flotilla.model.Message.VoteResponse;
+import io.flotilla.schedules.ProtocolCluster;
+import io.flotilla.schedules.ProtocolNode;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaFieldAccess;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import io.flotilla.schedules.ProtocolCluster;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryBlockBuilder;
 import io.flotilla.model.EntryKind;
@@ -15,6 +14,7 @@ import io.flotilla.model.LocalInput;
 import io.flotilla.model.Message.Replicate;
 import io.flotilla.model.Message.ReplicateAck;
 import io.flotilla.model.Message.RequestVote;
+import io.flotilla.schedules.ProtocolCluster;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

@@ -4,8 +4,6 @@ import static io.flotilla.raft.Solo.UID;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import io.flotilla.schedules.DurableImage;
-import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.model.HardState;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Message.HeartbeatResponse;
@@ -13,6 +11,8 @@ import io.flotilla.model.Message.ReplicateAck;
 import io.flotilla.model.Message.ReplicateReject;
 import io.flotilla.model.Message.VoteResponse;
 import io.flotilla.model.Update;
+import io.flotilla.schedules.DurableImage;
+import io.flotilla.schedules.ProtocolNode;
 import org.junit.jupiter.api.Test;
 
 /** Votes and acknowledgements are persisted before they are sent (thesis §3.8); writeId tracks durability. */

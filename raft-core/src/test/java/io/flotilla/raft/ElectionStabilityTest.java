@@ -4,13 +4,13 @@ import static io.flotilla.raft.Solo.TIMEOUT;
 import static io.flotilla.raft.Solo.UID;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.model.HardState;
+import io.flotilla.model.LocalInput;
+import io.flotilla.model.Message;
 import io.flotilla.schedules.Checks;
 import io.flotilla.schedules.DurableImage;
 import io.flotilla.schedules.ProtocolCluster;
 import io.flotilla.schedules.ProtocolNode;
-import io.flotilla.model.HardState;
-import io.flotilla.model.LocalInput;
-import io.flotilla.model.Message;
 import io.flotilla.testkit.SeededRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -5,8 +5,6 @@ import static io.flotilla.raft.Solo.TIMEOUT;
 import static io.flotilla.raft.Solo.UID;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.schedules.ProtocolCluster;
-import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.model.HardState;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Message.Heartbeat;
@@ -16,6 +14,8 @@ import io.flotilla.model.Message.PreVoteResponse;
 import io.flotilla.model.Message.RequestVote;
 import io.flotilla.model.Message.TimeoutNow;
 import io.flotilla.model.Message.VoteResponse;
+import io.flotilla.schedules.ProtocolCluster;
+import io.flotilla.schedules.ProtocolNode;
 import java.util.HashSet;
 import java.util.Set;
 import org.junit.jupiter.api.Test;

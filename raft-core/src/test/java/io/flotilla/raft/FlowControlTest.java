@@ -3,12 +3,12 @@ package io.flotilla.raft;
 import static io.flotilla.raft.Solo.UID;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.schedules.ProtocolCluster;
-import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.model.EntryBlockBuilder;
 import io.flotilla.model.EntryKind;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Message.Replicate;
+import io.flotilla.schedules.ProtocolCluster;
+import io.flotilla.schedules.ProtocolNode;
 import org.junit.jupiter.api.Test;
 
 /** Loss detection and retransmission by a leader, driven by one member's responses. */

@@ -2,11 +2,11 @@ package io.flotilla.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.schedules.ProtocolCluster;
-import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Membership;
 import io.flotilla.model.Message;
+import io.flotilla.schedules.ProtocolCluster;
+import io.flotilla.schedules.ProtocolNode;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.LongStream;

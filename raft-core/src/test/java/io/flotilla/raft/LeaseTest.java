@@ -2,10 +2,10 @@ package io.flotilla.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Message;
+import io.flotilla.schedules.ProtocolNode;
 import org.junit.jupiter.api.Test;
 
 /** The rules in the safety argument of {@link LeaderLease}. */

@@ -5,9 +5,6 @@ import static io.flotilla.raft.Solo.UID;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import io.flotilla.schedules.DurableImage;
-import io.flotilla.schedules.ProtocolCluster;
-import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.HardState;
 import io.flotilla.model.LocalInput;
@@ -17,6 +14,9 @@ import io.flotilla.model.Message.Replicate;
 import io.flotilla.model.Message.ReplicateAck;
 import io.flotilla.model.Message.ReplicateReject;
 import io.flotilla.model.Message.SnapshotOffer;
+import io.flotilla.schedules.DurableImage;
+import io.flotilla.schedules.ProtocolCluster;
+import io.flotilla.schedules.ProtocolNode;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

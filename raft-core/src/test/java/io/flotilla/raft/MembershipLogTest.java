@@ -5,8 +5,6 @@ import static io.flotilla.raft.Solo.UID;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import io.flotilla.schedules.ProtocolCluster;
-import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.codec.MembershipCodec;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryBlockBuilder;
@@ -19,6 +17,8 @@ import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.Message.Replicate;
 import io.flotilla.model.Message.RequestVote;
 import io.flotilla.model.Message.VoteResponse;
+import io.flotilla.schedules.ProtocolCluster;
+import io.flotilla.schedules.ProtocolNode;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;

@@ -1,14 +1,11 @@
 package io.flotilla.raft;
 
-import static io.flotilla.schedules.ProtocolCluster.stores;
-import static io.flotilla.schedules.ProtocolCluster.voters;
 import static io.flotilla.raft.Solo.GROUP;
 import static io.flotilla.raft.Solo.UID;
+import static io.flotilla.schedules.ProtocolCluster.stores;
+import static io.flotilla.schedules.ProtocolCluster.voters;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.schedules.Checks;
-import io.flotilla.schedules.ProtocolCluster;
-import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.KnownStores;
 import io.flotilla.model.LocalInput;
@@ -16,6 +13,9 @@ import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
 import io.flotilla.model.Message;
 import io.flotilla.model.Update;
+import io.flotilla.schedules.Checks;
+import io.flotilla.schedules.ProtocolCluster;
+import io.flotilla.schedules.ProtocolNode;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;

@@ -4,11 +4,11 @@ import static io.flotilla.raft.Solo.GROUP;
 import static io.flotilla.raft.Solo.UID;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.schedules.ProtocolCluster;
-import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Message.ReadIndexResponse;
 import io.flotilla.model.Message.ReplicateAck;
+import io.flotilla.schedules.ProtocolCluster;
+import io.flotilla.schedules.ProtocolNode;
 import java.util.ArrayList;
 import java.util.Map;
 import java.util.TreeMap;

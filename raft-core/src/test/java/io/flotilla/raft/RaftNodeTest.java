@@ -2,10 +2,10 @@ package io.flotilla.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.model.LocalInput;
 import io.flotilla.schedules.Checks;
 import io.flotilla.schedules.ProtocolCluster;
 import io.flotilla.schedules.ProtocolNode;
-import io.flotilla.model.LocalInput;
 import org.junit.jupiter.api.Test;
 
 /** The normal operation of three nodes on a network without faults. */

@@ -2,10 +2,10 @@ package io.flotilla.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Message.Heartbeat;
 import io.flotilla.model.Update.ReadReady;
+import io.flotilla.schedules.ProtocolNode;
 import org.junit.jupiter.api.Test;
 
 /** The voters that a leader queries to confirm its leadership for a read. */

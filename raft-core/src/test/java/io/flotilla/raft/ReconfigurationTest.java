@@ -4,8 +4,6 @@ import static io.flotilla.schedules.ProtocolCluster.stores;
 import static io.flotilla.schedules.ProtocolCluster.voters;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.schedules.ProtocolCluster;
-import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.model.KnownStores;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Member;
@@ -14,6 +12,8 @@ import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
 import io.flotilla.model.Update.ChangeRefused;
 import io.flotilla.model.Update.ChangeRefused.Reason;
+import io.flotilla.schedules.ProtocolCluster;
+import io.flotilla.schedules.ProtocolNode;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;

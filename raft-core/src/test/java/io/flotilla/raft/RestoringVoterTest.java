@@ -4,9 +4,9 @@ import static io.flotilla.schedules.ProtocolCluster.stores;
 import static io.flotilla.schedules.ProtocolCluster.voters;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Message;
+import io.flotilla.schedules.ProtocolNode;
 import org.junit.jupiter.api.Test;
 
 /** Leader 1 leaves the group to voters 2 and 3, which may be restoring a snapshot. */

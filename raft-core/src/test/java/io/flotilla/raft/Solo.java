@@ -1,9 +1,5 @@
 package io.flotilla.raft;
 
-import io.flotilla.schedules.Checks;
-import io.flotilla.schedules.DurableImage;
-import io.flotilla.schedules.ProtocolCluster;
-import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.HardState;
 import io.flotilla.model.LocalInput;
@@ -15,6 +11,10 @@ import io.flotilla.model.Message.ReplicateAck;
 import io.flotilla.model.Message.ReplicateReject;
 import io.flotilla.model.Message.RequestVote;
 import io.flotilla.model.Message.VoteResponse;
+import io.flotilla.schedules.Checks;
+import io.flotilla.schedules.DurableImage;
+import io.flotilla.schedules.ProtocolCluster;
+import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.testkit.SeededRandom;
 import java.util.ArrayList;
 import java.util.List;

@@ -5,10 +5,10 @@ import static io.flotilla.raft.Solo.TIMEOUT;
 import static io.flotilla.raft.Solo.UID;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Message.TimeoutNow;
 import io.flotilla.model.Update.TransferEnded;
+import io.flotilla.schedules.ProtocolNode;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

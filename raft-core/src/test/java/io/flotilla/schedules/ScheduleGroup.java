@@ -2,13 +2,13 @@ package io.flotilla.schedules;
 
 import static io.flotilla.schedules.Schedule.MAX_REPLICAS;
 
-import io.flotilla.schedules.Schedule.Setting;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
 import io.flotilla.model.Message;
 import io.flotilla.raft.RaftConfig;
 import io.flotilla.raft.RoleKind;
+import io.flotilla.schedules.Schedule.Setting;
 import io.flotilla.testkit.SeededRandom;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

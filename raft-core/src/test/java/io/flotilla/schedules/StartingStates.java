@@ -14,8 +14,8 @@ import static io.flotilla.schedules.Action.Kind.SET_LEASE;
 import static io.flotilla.schedules.Action.Kind.SYNC;
 import static io.flotilla.schedules.Schedule.MAX_REPLICAS;
 
-import io.flotilla.schedules.Action.Kind;
 import io.flotilla.model.Message;
+import io.flotilla.schedules.Action.Kind;
 import java.util.ArrayDeque;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;

@@ -2,9 +2,6 @@ package io.flotilla.transcript;
 
 import static java.util.Objects.requireNonNull;
 
-import io.flotilla.schedules.DurableImage;
-import io.flotilla.schedules.ProtocolCluster;
-import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.HardState;
 import io.flotilla.model.LocalInput;
@@ -17,6 +14,9 @@ import io.flotilla.model.Message.Replicate;
 import io.flotilla.raft.ProtocolError;
 import io.flotilla.raft.RaftConfig;
 import io.flotilla.raft.RaftNode;
+import io.flotilla.schedules.DurableImage;
+import io.flotilla.schedules.ProtocolCluster;
+import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.testkit.SeededRandom;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,8 +1,5 @@
 package io.flotilla.transcript;
 
-import io.flotilla.schedules.Checks;
-import io.flotilla.schedules.ProtocolNode;
-import io.flotilla.schedules.SafetyChecks;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.HardState;
 import io.flotilla.model.LogWrite;
@@ -21,6 +18,9 @@ import io.flotilla.model.Message.VoteResponse;
 import io.flotilla.model.Update;
 import io.flotilla.raft.RaftObserver;
 import io.flotilla.raft.RoleKind;
+import io.flotilla.schedules.Checks;
+import io.flotilla.schedules.ProtocolNode;
+import io.flotilla.schedules.SafetyChecks;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

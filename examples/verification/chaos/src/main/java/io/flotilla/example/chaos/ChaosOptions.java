@@ -23,7 +23,7 @@ final class ChaosOptions {
     @Option(names = "--seed", paramLabel = "N", description = "Seed for faults and requests.")
     long seed = 1;
 
-    @Option(names = "--nodes", paramLabel = "N", description = "TargetCluster size: 3 (the default) or 5.")
+    @Option(names = "--nodes", paramLabel = "N", description = "Cluster size: 3 (the default) or 5.")
     private @Nullable Integer nodes;
 
     @Option(names = "--replicas", paramLabel = "3", description = "Nodes per group; adds moves. Default: every node.")

@@ -2,8 +2,8 @@ package io.flotilla.example.chaos.service;
 
 import io.flotilla.ClusterClient;
 import io.flotilla.example.chaos.Client;
-import io.flotilla.example.chaos.TargetCluster;
 import io.flotilla.example.chaos.Recorder;
+import io.flotilla.example.chaos.TargetCluster;
 import io.flotilla.example.infrastructure.Directories;
 import io.flotilla.example.infrastructure.Launcher;
 import io.flotilla.example.infrastructure.Ports;

@@ -1,5 +1,0 @@
-/** A {@link io.flotilla.ClusterClient} and its servers on real sockets and threads. */
-@NullMarked
-package io.flotilla.example.client;
-
-import org.jspecify.annotations.NullMarked;
