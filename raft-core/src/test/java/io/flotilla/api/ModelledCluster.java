@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.flotilla.FlotillaException;
-import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.api.GroupModel.ReplicaState;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.LeaderBalancing;
 import io.flotilla.config.NodeHostConfig;
+import io.flotilla.fleet.Rig;
 import io.flotilla.model.MemberRole;
 import io.flotilla.sim.Stage;
 import io.flotilla.statemachine.StateMachineKind;
@@ -32,7 +32,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Five simulated hosts, the models of their groups, and a trace of the calls made so far. */
-final class ModelledCluster {
+final class ModelledCluster extends Rig {
     enum HostState {
         UP,
         /** Receives every frame {@code LAG_MS} late. Its view is stale, but calls on it must succeed. */
@@ -49,7 +49,6 @@ final class ModelledCluster {
     static final long LAG_MS = 100;
 
     final ClusterSetup setup;
-    final Stage stage;
     final List<GroupModel> groups = new ArrayList<>();
     /** Includes the destroyed groups, which have no members. */
     final List<GroupModel> allGroups = new ArrayList<>();
@@ -67,9 +66,10 @@ final class ModelledCluster {
     private int lastCommandId;
 
     ModelledCluster(ClusterSetup setup) {
+        super(
+                new Stage(HOSTS.size(), setup.seed(), EngineConfig.DEFAULT.withApplyWithStep(setup.applyWithStep())),
+                TIMEOUT.toMillis() + 1_000);
         this.setup = setup;
-        this.stage =
-                new Stage(HOSTS.size(), setup.seed(), EngineConfig.DEFAULT.withApplyWithStep(setup.applyWithStep()));
         stage.configure(this::configure);
         HOSTS.forEach(stage::start);
         for (StateMachineKind kind : setup.kinds()) {
@@ -103,8 +103,7 @@ final class ModelledCluster {
 
     /** The bootstrap configuration of each member of a new group, by host. */
     Map<String, GroupConfig> initialConfigs(GroupModel group) {
-        Map<Long, String> initial = new TreeMap<>();
-        group.members.keySet().forEach(host -> initial.put(initial.size() + 1L, host));
+        Map<Long, String> initial = membersOn(group.members.keySet());
         Map<String, GroupConfig> configs = new TreeMap<>();
         initial.forEach((replicaId, host) ->
                 configs.put(host, setup.configure(GroupConfig.founding(group.id, replicaId, initial))));
@@ -134,10 +133,6 @@ final class ModelledCluster {
     void start(GroupModel group, String host, GroupConfig config) {
         host(host).startReplica(setup.configure(config), machines(group, host).factory());
         group.setState(host, ReplicaState.RUNNING);
-    }
-
-    NodeHost host(String host) {
-        return stage.host(host);
     }
 
     static String address(String host) {
@@ -215,27 +210,13 @@ final class ModelledCluster {
         return ListMachines.ids(await(host(host).read(group.id, ListMachines.QUERY, TIMEOUT)));
     }
 
-    /** Advances time until the call completes. It must succeed. */
-    <T> T await(CompletableFuture<T> call) {
-        assertThat(stage.runUntil(call::isDone, TIMEOUT.toMillis() + 1_000))
-                .as("call completes by its deadline")
-                .isTrue();
-        return call.join();
-    }
-
     /** Advances time until the call completes, and returns whether it succeeded. */
     boolean succeeds(CompletableFuture<?> call) {
         return await(call.handle((result, failure) -> failure == null));
     }
 
     void awaitUntil(String description, BooleanSupplier condition) {
-        long deadlineMs = stage.nowMs() + TIMEOUT.toMillis();
-        while (!condition.getAsBoolean()) {
-            if (stage.nowMs() > deadlineMs) {
-                throw new AssertionError("timed out waiting until " + description);
-            }
-            stage.runFor(10);
-        }
+        poll(description, condition, 10, TIMEOUT.toMillis());
     }
 
     /** Returns the exception that the call throws or that its future fails with. It must fail. */

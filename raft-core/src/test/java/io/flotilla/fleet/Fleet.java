@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  *       h1 to h3, without a resolver.
  * </ul>
  */
-public final class Fleet {
+public final class Fleet extends Rig {
     public static final Duration TIMEOUT = Duration.ofSeconds(10);
     public static final Duration SHORT = Duration.ofMillis(300);
     public static final Duration MEDIUM = Duration.ofSeconds(5);
@@ -61,7 +61,6 @@ public final class Fleet {
     @SuppressWarnings("MutablePublicArray") // hosts copy each command
     public static final byte[] COMMAND = {1, 2, 3};
 
-    public final Stage stage;
     /** The number of groups that {@link #startHost} bootstraps. */
     public final int groupCount;
     /** The failures that have ended {@link #keepWriting}. */
@@ -70,8 +69,6 @@ public final class Fleet {
     public final Map<String, HostCounter> disks = new TreeMap<>();
 
     private final StateMachineKind kind;
-    /** How long {@link #until} and {@link #await} wait. */
-    private final long waitMs;
 
     private long writes;
     /** The hosts on which the factories of {@link #factory} throw. */
@@ -96,13 +93,7 @@ public final class Fleet {
 
     /** Hosts whose state machines can take time, with {@link Stage#block}. */
     public static Fleet blocking(StateMachineKind kind, BiConsumer<String, NodeHostConfig.Builder> settings) {
-        Shape shape = Shape.plain()
-                .with(Setting.HOSTS, 5)
-                .with(Setting.TCP, 0)
-                .with(Setting.CPU_US, 0)
-                .with(Setting.DISK_US, 1)
-                .with(Setting.NET_US, 150)
-                .with(Setting.UPDATE_US, 1);
+        Shape shape = fastShape(5).with(Setting.UPDATE_US, 1);
         return new Fleet(
                 new Stage(shape, 11, EngineConfig.forProcessors(4), InternalLimits.PRODUCTION), kind, settings);
     }
@@ -146,10 +137,9 @@ public final class Fleet {
     }
 
     private Fleet(Stage stage, StateMachineKind kind, int groupCount, long waitMs) {
-        this.stage = stage;
+        super(stage, waitMs);
         this.kind = kind;
         this.groupCount = groupCount;
-        this.waitMs = waitMs;
     }
 
     private Fleet(Stage stage, StateMachineKind kind, BiConsumer<String, NodeHostConfig.Builder> settings) {
@@ -213,10 +203,6 @@ public final class Fleet {
                 : machines.apply(host, group);
     }
 
-    public NodeHost host(long host) {
-        return stage.host("h" + host);
-    }
-
     public void start(int host) {
         assertThat(stage.start("h" + host).groups().startAll(group -> machines.apply("h" + host, group)))
                 .isEmpty();
@@ -269,10 +255,8 @@ public final class Fleet {
 
     /** Creates a group on the first hosts, led by h1. */
     public Fleet create(long group, int voters) {
-        Map<Long, String> members = new TreeMap<>();
-        for (long id = 1; id <= voters; id++) {
-            members.put(id, "h" + id);
-        }
+        Map<Long, String> members = membersOn(
+                IntStream.rangeClosed(1, voters).mapToObj(id -> "h" + id).toList());
         members.forEach((id, host) -> stage.host(host)
                 .startReplica(
                         groupSettings.apply(GroupConfig.founding(group, id, members)), machines.apply(host, group)));
@@ -360,31 +344,9 @@ public final class Fleet {
         }
     }
 
-    public void until(BooleanSupplier condition) {
-        until(condition, waitMs);
-    }
-
-    public void until(BooleanSupplier condition, long ms) {
-        assertThat(stage.runUntil(condition, ms))
-                .as(() -> stage.hosts().values().stream()
-                        .map(NodeHost::status)
-                        .toList()
-                        .toString())
-                .isTrue();
-    }
-
     /** Checks the condition every 50 ms, because it may look at every group. */
     public void poll(BooleanSupplier condition, long ms) {
-        long deadlineMs = stage.nowMs() + ms;
-        while (!condition.getAsBoolean()) {
-            assertThat(stage.nowMs()).as(() -> stage.host("h1").status()).isLessThan(deadlineMs);
-            stage.runFor(50);
-        }
-    }
-
-    public <T> T await(CompletableFuture<T> future) {
-        until(future::isDone);
-        return future.join();
+        poll("the condition holds", condition, 50, ms);
     }
 
     /** Waits for the future, and returns its exception. */

@@ -20,6 +20,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -57,6 +58,9 @@ public final class HostCounter {
     public volatile First beforePrepare = NOTHING;
     public volatile First beforeSync = NOTHING;
     public volatile First beforeLookup = NOTHING;
+    /** Gets the number of commands in the batch. */
+    public volatile IntConsumer beforeBatch = commands -> {};
+
     private volatile Runnable beforeUpdate = () -> {};
     /** The state on disk: the count, and the index of the last command. */
     private volatile long[] synced = {0, 0};
@@ -81,6 +85,10 @@ public final class HostCounter {
 
     public StateMachineFactory factory() {
         return factory(kind, Machine::new);
+    }
+
+    ConcurrentStateMachine<?> newConcurrentMachine() {
+        return new Machine();
     }
 
     public OnDiskStateMachine<?> newOnDiskMachine() {
@@ -196,6 +204,7 @@ public final class HostCounter {
 
         @Override
         public void update(CommandBatch batch) {
+            beforeBatch.accept(batch.count());
             while (batch.next()) {
                 batch.result(update(batch.command()));
             }
@@ -213,8 +222,8 @@ public final class HostCounter {
             if (StateHash.QUERY.equals(query)) {
                 return ByteBuffer.allocate(Long.BYTES).putLong(state[0]).array();
             }
-            // A query in bytes gives the size of the answer, which starts with the count.
-            return query instanceof byte[] size
+            // A query of four bytes gives the size of the answer, which starts with the count.
+            return query instanceof byte[] size && size.length == Integer.BYTES
                     ? ByteBuffer.allocate(ByteBuffer.wrap(size).getInt())
                             .putLong(state[0])
                             .array()
@@ -259,7 +268,9 @@ public final class HostCounter {
             beforeSave.run(files, stop);
             DataOutputStream data = new DataOutputStream(out);
             data.writeLong(context[0]);
-            data.writeLong(context[1]);
+            if (kind == StateMachineKind.ON_DISK) {
+                data.writeLong(context[1]);
+            }
             data.write(new byte[padding]);
         }
 
@@ -275,7 +286,7 @@ public final class HostCounter {
         public void recoverFromSnapshot(InputStream in, StopSignal stop) throws Exception {
             beforeRecovery.run();
             DataInputStream data = new DataInputStream(in);
-            state = new long[] {data.readLong(), data.readLong()};
+            state = new long[] {data.readLong(), kind == StateMachineKind.ON_DISK ? data.readLong() : 0};
             if (kind == StateMachineKind.ON_DISK) {
                 synced = state;
             }

@@ -1,7 +1,6 @@
 package io.flotilla.progress;
 
 import static io.flotilla.progress.Deployment.TIMEOUT;
-import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.runtime.InternalLimits;
@@ -12,10 +11,8 @@ import io.flotilla.sim.Stage;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /** Five simulated hosts whose counters take a time that the test sets by host or by group. */
 final class CostlyHosts extends CounterHosts {
@@ -34,7 +31,8 @@ final class CostlyHosts extends CounterHosts {
         super(
                 new Stage(
                         shape.with(Setting.HOSTS, 5).with(Setting.UPDATE_US, 1), 1, engine, InternalLimits.PRODUCTION),
-                placement);
+                placement,
+                60_000);
         writes = new Writes(stage);
         IntStream.rangeClosed(1, 5).forEach(this::start);
     }
@@ -54,21 +52,7 @@ final class CostlyHosts extends CounterHosts {
     }
 
     void until(String goal, BooleanSupplier condition, long limitMs) {
-        long endMs = stage.nowMs() + limitMs;
-        while (!condition.getAsBoolean() && stage.nowMs() < endMs) {
-            stage.runFor(10);
-        }
-        assertThat(condition.getAsBoolean())
-                .as(() -> goal + "; problems: "
-                        + stage.hosts().values().stream()
-                                .map(host -> host.health().problems())
-                                .toList())
-                .isTrue();
-    }
-
-    <T extends @Nullable Object> T await(CompletableFuture<T> future) {
-        until("the call ends", future::isDone, 60_000);
-        return future.join();
+        poll(goal, condition, 10, limitMs);
     }
 
     @Override

@@ -1,7 +1,5 @@
 package io.flotilla.progress;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.flotilla.GroupInfo;
 import io.flotilla.NodeHost;
 import io.flotilla.config.EngineConfig;
@@ -27,7 +25,6 @@ import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
-import org.jspecify.annotations.Nullable;
 
 /** Four simulated hosts with finite resources. Each group is a counter on h1, h2 and h3, and is led by h1 at first. */
 final class Deployment extends CounterHosts {
@@ -66,7 +63,7 @@ final class Deployment extends CounterHosts {
     }
 
     Deployment(Shape shape, int groups, EngineConfig engine, InternalLimits limits, Supplier<HostCounter> counters) {
-        super(new Stage(shape, 1, engine, limits), false);
+        super(new Stage(shape, 1, engine, limits), false, TIMEOUT.toMillis());
         this.writes = new Writes(stage);
         this.groups = groups;
         this.counters = counters;
@@ -166,11 +163,6 @@ final class Deployment extends CounterHosts {
             }
         }
         return condition.getAsBoolean();
-    }
-
-    <T extends @Nullable Object> T await(CompletableFuture<T> future) {
-        assertThat(stage.runUntil(future::isDone, TIMEOUT.toMillis())).isTrue();
-        return future.join();
     }
 
     /** Starts the measurement, of the links into these hosts. */

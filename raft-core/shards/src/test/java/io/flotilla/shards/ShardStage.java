@@ -8,7 +8,7 @@ import io.flotilla.ClusterClient;
 import io.flotilla.NodeHost;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.runtime.InternalLimits;
-import io.flotilla.placement.PlacementConfig;
+import io.flotilla.fleet.Rig;
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.rocksdb.RocksDbStateMachine;
 import io.flotilla.rocksdb.RocksDbStores;
@@ -34,7 +34,6 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
@@ -45,7 +44,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Four simulated hosts with a sharded {@link Lists}, in small pages. */
-final class ShardStage {
+final class ShardStage extends Rig {
     static final List<String> HOSTS = List.of("h1", "h2", "h3", "h4");
     static final Duration TIMEOUT = Duration.ofMinutes(2);
     static final Duration SINK_TIMEOUT = Duration.ofSeconds(2);
@@ -54,7 +53,6 @@ final class ShardStage {
     /** On RocksDB, this host has no row cache and no filters, so that its state hashes check the others. */
     private static final String UNCACHED = "h4";
 
-    final Stage stage;
     final ShardScheduler scheduler = schedulerWhile(() -> true);
 
     ObservedMachine.Around around = (group, command, store, update) -> update.call();
@@ -112,14 +110,10 @@ final class ShardStage {
     }
 
     ShardStage(long seed, int firstGroups, UnaryOperator<Shape> adjust) {
+        super(
+                new Stage(adjust.apply(fastShape(HOSTS.size())), seed, EngineConfig.DEFAULT, InternalLimits.PRODUCTION),
+                2 * TIMEOUT.toMillis());
         ids = new SplittableRandom(~seed);
-        Shape shape = Shape.plain()
-                .with(Setting.HOSTS, HOSTS.size())
-                .with(Setting.TCP, 0)
-                .with(Setting.CPU_US, 0)
-                .with(Setting.DISK_US, 1)
-                .with(Setting.NET_US, 150);
-        stage = new Stage(adjust.apply(shape), seed, EngineConfig.DEFAULT, InternalLimits.PRODUCTION);
         services = (id, time) -> {
             ShardService.Builder builder = new ShardService.Builder(
                             maker -> factory(id, (group, replica) -> observe(group, maker.make(group, replica))),
@@ -155,21 +149,18 @@ final class ShardStage {
         return Objects.requireNonNull(databases.get(id));
     }
 
-    void close() {
+    @Override
+    public void close() {
         up().forEach(this::crash);
-        stage.world().end();
+        super.close();
         databases.values().forEach(RocksDbStores::close);
     }
 
     /** Starts a new cluster, and waits for its first groups. */
     ShardStage bootstrap() {
-        Map<String, PlacementConfig.Host> hosts = new TreeMap<>();
-        for (String id : HOSTS) {
-            start(id);
-            hosts.put(id, new PlacementConfig.Host("", "", false));
-        }
+        HOSTS.forEach(this::start);
         HOSTS.forEach(id -> stage.host(id).placement().bootstrap(HOSTS));
-        await(stage.host("h1").placement().update(PlacementConfig.ofRegistry(3, hosts), TIMEOUT));
+        await(stage.host("h1").placement().update(registryOn(HOSTS, 3), TIMEOUT));
         awaitSettled();
         return this;
     }
@@ -248,11 +239,6 @@ final class ShardStage {
 
     String read(Shards shards, String key) {
         return new String(Objects.requireNonNull(await(shards.read(Lists.bytes(key), new byte[0], TIMEOUT))), UTF_8);
-    }
-
-    <T> T await(CompletableFuture<T> future) {
-        assertThat(stage.runUntil(future::isDone, 2 * TIMEOUT.toMillis())).isTrue();
-        return future.join();
     }
 
     private ObservedMachine observe(long group, RocksDbStateMachine machine) {

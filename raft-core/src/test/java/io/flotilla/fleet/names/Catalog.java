@@ -3,25 +3,19 @@ package io.flotilla.fleet.names;
 import io.flotilla.NodeHost;
 import io.flotilla.StoppedHost;
 import io.flotilla.fleet.CounterHosts;
+import io.flotilla.fleet.Rig;
 import io.flotilla.placement.Placement;
-import io.flotilla.placement.PlacementConfig;
 import io.flotilla.sim.Stage;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /** What an operator does with the metadata group of simulated hosts. */
 public record Catalog(CounterHosts hosts) {
     /** Starts the group on the first three hosts, and stores a configuration with all. */
     public CompletableFuture<?> found(List<String> hostIds, int replicas) {
-        Map<String, PlacementConfig.Host> entries = new TreeMap<>();
-        for (String id : hostIds) {
-            hosts.stage.host(id).placement().bootstrap(hostIds.subList(0, 3));
-            entries.put(id, new PlacementConfig.Host("", "", false));
-        }
-        return hosts.host(1).placement().update(PlacementConfig.ofRegistry(replicas, entries), Duration.ofSeconds(30));
+        hostIds.forEach(id -> hosts.host(id).placement().bootstrap(hostIds.subList(0, 3)));
+        return hosts.host(1).placement().update(Rig.registryOn(hostIds, replicas), Duration.ofSeconds(30));
     }
 
     /** The running hosts that have a replica of the group, in order. */

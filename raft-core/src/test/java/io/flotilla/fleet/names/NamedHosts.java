@@ -19,7 +19,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -43,7 +42,7 @@ final class NamedHosts extends CounterHosts {
     }
 
     private NamedHosts(Stage stage, int hostCount, int replicas) {
-        super(stage, true);
+        super(stage, true, 2 * TIMEOUT.toMillis());
         machines = host -> Tenant.FACTORY;
         settings = config -> config.clients(request -> access.check(request));
         List<String> ids = List.of("h1", "h2", "h3", "h4", "h5").subList(0, hostCount);
@@ -87,17 +86,6 @@ final class NamedHosts extends CounterHosts {
 
     String statuses() {
         return stage.hosts().values().stream().map(host -> host.status()).collect(Collectors.joining("\n"));
-    }
-
-    void until(BooleanSupplier condition) {
-        assertThat(stage.runUntil(condition, 2 * TIMEOUT.toMillis()))
-                .as(this::statuses)
-                .isTrue();
-    }
-
-    <T extends @Nullable Object> T await(CompletableFuture<T> call) {
-        until(call::isDone);
-        return call.join();
     }
 
     FlotillaException failure(CompletableFuture<?> call) {

@@ -3,10 +3,10 @@ package io.flotilla.rocksdb;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
-import io.flotilla.NodeHost;
 import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.fleet.Rig;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.sim.Stage;
 import io.flotilla.statemachine.StateMachineFactory;
@@ -19,19 +19,16 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.LongStream;
-import org.jspecify.annotations.Nullable;
 
 /** Four simulated hosts, each with {@link Notes} in a shared store on real files. */
-final class SharedStage implements AutoCloseable {
+final class SharedStage extends Rig {
     static final Duration TIMEOUT = Duration.ofMinutes(2);
     static final List<String> HOSTS = List.of("h1", "h2", "h3", "h4");
     static final List<String> PLACED = HOSTS.subList(0, 3);
     static final int LARGE_ROWS = 5;
 
-    final Stage stage;
     /** The hosts that use another factory than that of their shared store. */
     final Map<String, StateMachineFactory> others = new TreeMap<>();
 
@@ -48,14 +45,10 @@ final class SharedStage implements AutoCloseable {
     }
 
     SharedStage(Path root, long seed, boolean placed, EngineConfig engine) {
+        super(new Stage(HOSTS.size(), seed, engine), 2 * TIMEOUT.toMillis());
         this.root = root;
-        this.stage = new Stage(HOSTS.size(), seed, engine);
         stage.configure((id, config) -> config.resolver(group -> factory(id)).placement(placed));
         HOSTS.forEach(stage::start);
-    }
-
-    NodeHost host(String id) {
-        return stage.host(id);
     }
 
     SharedRocksDb store(String id) {
@@ -69,20 +62,15 @@ final class SharedStage implements AutoCloseable {
 
     /** Founds a group on the first hosts. */
     void found(long group, int hosts) {
-        Map<Long, String> members = new TreeMap<>();
-        HOSTS.subList(0, hosts).forEach(id -> members.put(members.size() + 1L, id));
+        Map<Long, String> members = membersOn(HOSTS.subList(0, hosts));
         members.forEach(
                 (replica, id) -> host(id).startReplica(GroupConfig.founding(group, replica, members), factory(id)));
     }
 
     /** Puts groups with {@link #largeRow}s and compacted logs on h1 to h3, with {@code replaceAfter} at 10 s. */
     void place(int groups) {
-        Map<String, PlacementConfig.Host> entries = new TreeMap<>();
-        for (String id : PLACED) {
-            host(id).placement().bootstrap(PLACED);
-            entries.put(id, new PlacementConfig.Host("", "", false));
-        }
-        PlacementConfig config = PlacementConfig.ofRegistry(PLACED.size(), entries);
+        PLACED.forEach(id -> host(id).placement().bootstrap(PLACED));
+        PlacementConfig config = registryOn(PLACED, PLACED.size());
         await(host("h1")
                 .placement()
                 .update(config.withBalancing(config.balancing().withReplaceAfter(Duration.ofSeconds(10))), TIMEOUT));
@@ -159,13 +147,9 @@ final class SharedStage implements AutoCloseable {
                 ms);
     }
 
-    void until(BooleanSupplier condition) {
-        assertThat(runUntil(condition, 2 * TIMEOUT.toMillis())).isTrue();
-    }
-
-    <T extends @Nullable Object> T await(CompletableFuture<T> future) {
-        until(future::isDone);
-        return future.join();
+    @Override
+    public void until(BooleanSupplier condition, long limitMs) {
+        require(runUntil(condition, limitMs), () -> "timed out" + describeHosts());
     }
 
     /** The rows of all copies in that host's store, once it has deleted the dead ones. */

@@ -16,7 +16,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -48,7 +47,7 @@ final class Episode extends CounterHosts {
     }
 
     private Episode(Drawn drawn, Invariant invariant, boolean registry) {
-        super(drawn.stage, registry);
+        super(drawn.stage, registry, 2 * TIMEOUT.toMillis());
         this.numbers = drawn.numbers;
         this.engine = drawn.engine;
         this.invariant = invariant;
@@ -81,10 +80,10 @@ final class Episode extends CounterHosts {
         ready.forEach(this::await);
     }
 
-    <T extends @Nullable Object> T await(CompletableFuture<T> future) {
-        until(future::isDone, "a call does not end");
+    @Override
+    public <T extends @Nullable Object> T await(CompletableFuture<T> future) {
         try {
-            return future.join();
+            return super.await(future);
         } catch (CompletionException e) {
             throw stage.world().violated(invariant, "a call fails with " + e.getCause() + describeHosts(), e);
         }
@@ -92,13 +91,6 @@ final class Episode extends CounterHosts {
 
     void until(BooleanSupplier condition, String violation) {
         require(stage.runUntil(condition, 2 * TIMEOUT.toMillis()), () -> violation);
-    }
-
-    /** The status of each running host, on a line of its own. */
-    String describeHosts() {
-        return stage.hosts().keySet().stream()
-                .map(hostId -> "\n" + hostId + ": " + stage.host(hostId).status())
-                .collect(Collectors.joining());
     }
 
     void after(long ms, Runnable action) {

@@ -55,7 +55,8 @@ final class ThinLinkHosts extends CounterHosts {
                         seed,
                         EngineConfig.DEFAULT.withStepWorkers(stepWorkers),
                         InternalLimits.PRODUCTION),
-                false);
+                false,
+                2 * TIMEOUT.toMillis());
         this.groups = groups;
         this.numbers = new SeededNumbers(seed);
         HOSTS.forEach(this::open);
