@@ -98,6 +98,8 @@
          NeverActAsServerClassMachine makes the serial collector the default, here and in .mvn/jvm.config. Unlike UseSerialGC,
          it does not conflict with a collector in the user's MAVEN_OPTS, JAVA_TOOL_OPTIONS or JDK_JAVA_OPTIONS. -->
     <flotilla.test.flags>-XX:TieredStopAtLevel=1 -XX:+NeverActAsServerClassMachine -Xms1g -Xmx1g -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+EnableDynamicAgentLoading -ea</flotilla.test.flags>
+    <!-- Written by SignaturesTest, from each package-info.java. -->
+    <flotilla.internal.packages>io.flotilla.cli:io.flotilla.codec:io.flotilla.engine:io.flotilla.engine.flow:io.flotilla.engine.hibernation:io.flotilla.engine.identity:io.flotilla.engine.lifecycle:io.flotilla.engine.liveness:io.flotilla.engine.log:io.flotilla.engine.routing:io.flotilla.engine.runtime:io.flotilla.engine.snapshot:io.flotilla.engine.worker:io.flotilla.history:io.flotilla.host:io.flotilla.host.assembly:io.flotilla.host.balance:io.flotilla.host.bootstrap:io.flotilla.host.calls:io.flotilla.host.client:io.flotilla.host.consistency:io.flotilla.host.gateway:io.flotilla.host.monitor:io.flotilla.host.names:io.flotilla.host.offline:io.flotilla.host.placement:io.flotilla.host.recovery:io.flotilla.host.replicas:io.flotilla.host.subscription:io.flotilla.internal:io.flotilla.json.internal:io.flotilla.logdb.internal:io.flotilla.logdb.journal:io.flotilla.logdb.store:io.flotilla.logdb.wal:io.flotilla.micrometer.internal:io.flotilla.model.internal:io.flotilla.raft:io.flotilla.replica:io.flotilla.report:io.flotilla.request:io.flotilla.rsm:io.flotilla.server.internal:io.flotilla.shards.client:io.flotilla.shards.events:io.flotilla.shards.format:io.flotilla.shards.host:io.flotilla.shards.inspection:io.flotilla.shards.machine:io.flotilla.shards.mailbox:io.flotilla.shards.messages:io.flotilla.shards.move:io.flotilla.shards.operator:io.flotilla.shards.partition:io.flotilla.shards.recording:io.flotilla.shards.repair:io.flotilla.shards.search:io.flotilla.shards.timers:io.flotilla.sim.fault:io.flotilla.sim.liveness:io.flotilla.sim.run:io.flotilla.sim.watch:io.flotilla.snapshot:io.flotilla.statemachine.directory:io.flotilla.statemachine.managed:io.flotilla.statemachine.testkit.fs:io.flotilla.transport.internal</flotilla.internal.packages>
   </properties>
 
   <dependencyManagement>
@@ -272,9 +274,8 @@
           </additionalJOptions>
           <doctitle>Flotilla</doctitle>
           <overview>${maven.multiModuleProjectDirectory}/raft-core/src/main/javadoc/overview.html</overview>
-          <!-- Internal packages. -->
-          <excludePackageNames>io.flotilla.codec:io.flotilla.engine:io.flotilla.engine.*:io.flotilla.host:io.flotilla.host.*:io.flotilla.logdb.journal:io.flotilla.logdb.store:io.flotilla.logdb.wal:io.flotilla.raft:io.flotilla.replica:io.flotilla.report:io.flotilla.request:io.flotilla.rsm:io.flotilla.shards.client:io.flotilla.shards.events:io.flotilla.shards.format:io.flotilla.shards.host:io.flotilla.shards.inspection:io.flotilla.shards.machine:io.flotilla.shards.mailbox:io.flotilla.shards.messages:io.flotilla.shards.move:io.flotilla.shards.partition:io.flotilla.shards.recording:io.flotilla.shards.repair:io.flotilla.shards.search:io.flotilla.shards.timers:io.flotilla.snapshot:io.flotilla.statemachine.directory:io.flotilla.statemachine.managed:io.flotilla.example.*:io.flotilla.compatibility.*</excludePackageNames>
-          <skippedModules>flotilla-bom,flotilla-testkit,flotilla-raft-transport-shaded,flotilla-examples,flotilla-shards-testkit,hello,counters,orders,documents,client,kv,demo,ledger,tenants,ondisk,infrastructure,benchmark,chaos,integration,compatibility</skippedModules>
+          <excludePackageNames>${flotilla.internal.packages}:io.flotilla.example.*:io.flotilla.compatibility.*</excludePackageNames>
+          <skippedModules>flotilla-bom,flotilla-raft-transport-shaded,flotilla-examples,hello,counters,orders,documents,client,kv,demo,ledger,tenants,ondisk,infrastructure,benchmark,chaos,integration,compatibility</skippedModules>
         </configuration>
         <executions>
           <execution>

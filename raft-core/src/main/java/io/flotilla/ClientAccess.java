@@ -1,6 +1,6 @@
 package io.flotilla;
 
-import io.flotilla.model.HostIds;
+import io.flotilla.model.internal.HostIds;
 import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.Locale;

@@ -5,7 +5,7 @@ import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
 import io.flotilla.config.ClientConfig;
 import io.flotilla.host.client.ClientAssembly;
-import io.flotilla.model.HostIds;
+import io.flotilla.model.internal.HostIds;
 import io.flotilla.request.EngineThreads;
 import io.flotilla.spi.TransportFactory;
 import java.time.Duration;

@@ -3,8 +3,8 @@ package io.flotilla;
 import java.util.List;
 
 /**
- * The terms and the last command of a stored log, from which two replicas can find where their histories part; from
- * {@link StoppedHost#outline}. Immutable.
+ * The terms and the last command of a stored log, from which two replicas can find where their histories part.
+ * Immutable.
  *
  * @param terms where each of its last terms ends, in ascending order. Each history has at most eight
  * @param lastCommandIndex no later entry is a command; 0 if there is none. It is an upper bound if the last command has

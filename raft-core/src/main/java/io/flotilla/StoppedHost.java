@@ -2,20 +2,12 @@ package io.flotilla;
 
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
-import io.flotilla.host.offline.OfflineImport;
-import io.flotilla.host.offline.OfflineLogs;
-import io.flotilla.host.offline.OfflineRecords;
-import io.flotilla.host.offline.OfflineRepair;
-import io.flotilla.host.offline.PeerProbe;
+import io.flotilla.host.offline.OfflineParts;
 import io.flotilla.host.offline.StoredHost;
-import io.flotilla.spi.StoreInfo;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
 
 /**
  * Offline maintenance of a host's data directory: {@linkplain #repair repairs} groups that have lost their quorum,
@@ -26,18 +18,10 @@ import java.util.SortedMap;
  * Not thread safe.
  */
 public final class StoppedHost implements AutoCloseable {
-    private final StoredHost host;
-    private final OfflineRepair repairs;
-    private final OfflineImport imports;
-    private final OfflineLogs logs;
-    private final OfflineRecords records;
+    private final OfflineParts parts;
 
-    private StoppedHost(StoredHost host) {
-        this.host = host;
-        this.repairs = new OfflineRepair(host);
-        this.imports = new OfflineImport(host);
-        this.logs = new OfflineLogs(host);
-        this.records = new OfflineRecords(host);
+    private StoppedHost(OfflineParts parts) {
+        this.parts = parts;
     }
 
     /**
@@ -48,12 +32,12 @@ public final class StoppedHost implements AutoCloseable {
      *     belongs to another host
      */
     public static StoppedHost open(NodeHostConfig config) {
-        return new StoppedHost(StoredHost.open(config));
+        return new StoppedHost(OfflineParts.of(StoredHost.open(config)));
     }
 
     /** Returns a repair plan for every local replica, ordered by group id. Changes nothing. */
     public List<RepairPlan> plans() {
-        return repairs.plans();
+        return parts.repairs().plans();
     }
 
     /**
@@ -62,7 +46,7 @@ public final class StoppedHost implements AutoCloseable {
      * @throws FlotillaException.UnknownGroup if this host has no replica of the group
      */
     public RepairPlan plan(long groupId) {
-        return repairs.plan(groupId);
+        return parts.repairs().plan(groupId);
     }
 
     /**
@@ -78,16 +62,7 @@ public final class StoppedHost implements AutoCloseable {
      * @throws FlotillaException.InvalidRequest if the plan is not the current one, or has an obstacle
      */
     public void repair(RepairPlan plan) {
-        repairs.repair(plan, 0);
-    }
-
-    /**
-     * As {@link #repair(RepairPlan)}, for a recovery to the generation of {@code cluster}. The group then assigns
-     * higher replica ids than the repairs of earlier generations did, also those that this host has missed. A host that
-     * has deleted a replica refuses all ids up to that replica's.
-     */
-    public void repair(RepairPlan plan, ClusterId cluster) {
-        repairs.repair(plan, cluster.generation());
+        parts.repairs().repair(plan, 0);
     }
 
     /**
@@ -98,7 +73,7 @@ public final class StoppedHost implements AutoCloseable {
      * @throws FlotillaException.UnknownGroup if this host has no replica of the group
      */
     public void discard(long groupId) {
-        repairs.discard(groupId);
+        parts.repairs().discard(groupId);
     }
 
     /**
@@ -110,23 +85,7 @@ public final class StoppedHost implements AutoCloseable {
      *     Its votes cannot be trusted, so {@link #repair} or {@link #discard} each group first
      */
     public void reenable() {
-        reenable(Set.of());
-    }
-
-    /**
-     * As {@link #reenable()}, but these groups may still have other members. The caller must keep their local replicas
-     * from starting, with {@link ClusterGuard#mayStart}, until it has deleted or repaired them.
-     */
-    public void reenable(Set<Long> keptStopped) {
-        repairs.reenable(keptStopped);
-    }
-
-    /**
-     * Forgets how far the log stores of these peers had got, so that this host no longer disables them as rolled back.
-     * That is safe only if each of their replicas is repaired or deleted before it runs again.
-     */
-    public void acceptRollbackOf(Collection<String> hostIds) {
-        records.forgetPositions(hostIds);
+        parts.repairs().reenable(Set.of());
     }
 
     /**
@@ -143,26 +102,7 @@ public final class StoppedHost implements AutoCloseable {
      * @throws FlotillaException.SnapshotFailed if the file cannot be copied into the data directory
      */
     public SnapshotInfo importSnapshot(GroupConfig founding, Path file) {
-        return imports.importSnapshot(founding, file);
-    }
-
-    /**
-     * Reads a whole export, and checks it as {@link #importSnapshot} does.
-     *
-     * @throws FlotillaException.BadSnapshot if it is corrupt, truncated, not a snapshot, or from a newer release
-     */
-    public static SnapshotInfo verifySnapshot(Path file) {
-        return OfflineImport.verify(file);
-    }
-
-    /**
-     * Checks that the disks have room to import all these exports, and to unpack them. If the state directory
-     * has a directory {@code imports}, on-disk states wait there for their first start, and not on the log's disk.
-     *
-     * @throws FlotillaException.SnapshotFailed with the missing space
-     */
-    public void requireRoomFor(Collection<Path> files) {
-        imports.requireRoom(files);
+        return parts.imports().importSnapshot(founding, file);
     }
 
     /**
@@ -170,7 +110,7 @@ public final class StoppedHost implements AutoCloseable {
      * group starts with a {@linkplain LeaderInfo#repairCount repair count} of 1.
      */
     public SnapshotInfo importState(GroupConfig founding, InitialData data) {
-        return imports.importState(founding, data);
+        return parts.imports().importState(founding, data);
     }
 
     /**
@@ -179,7 +119,7 @@ public final class StoppedHost implements AutoCloseable {
      * @throws FlotillaException.BadDirectory if something is damaged or missing
      */
     public void verify(long groupId) {
-        logs.verify(groupId);
+        parts.logs().verify(groupId);
     }
 
     /**
@@ -191,7 +131,7 @@ public final class StoppedHost implements AutoCloseable {
      *     that state
      */
     public void verify(long groupId, long appliedIndex) {
-        logs.verify(groupId, appliedIndex);
+        parts.logs().verify(groupId, appliedIndex);
     }
 
     /**
@@ -205,7 +145,7 @@ public final class StoppedHost implements AutoCloseable {
      * @throws FlotillaException.UnknownGroup if this host has no replica of the group
      */
     public void acceptState(long groupId) {
-        logs.acceptState(groupId);
+        parts.logs().acceptState(groupId);
     }
 
     /**
@@ -216,75 +156,7 @@ public final class StoppedHost implements AutoCloseable {
      * @throws FlotillaException.InvalidRequest if the state machine is not on disk, or the index is beyond the log
      */
     public void truncateLog(long groupId, long appliedIndex) {
-        logs.truncate(groupId, appliedIndex);
-    }
-
-    /**
-     * Replaces the timeouts and limits with which {@link Groups#startAll} starts these replicas. Their replica ids and
-     * initial members are ignored.
-     *
-     * @throws FlotillaException.UnknownGroup if this host has no replica of one of the groups
-     */
-    public void configure(Collection<GroupConfig> replicas) {
-        records.configure(replicas);
-    }
-
-    /**
-     * Records that these groups were destroyed, so that a restored cluster cannot use their ids again. Call it before
-     * the first start. Skips each group of which this host has or had a replica.
-     */
-    public void markDestroyed(Collection<Long> groupIds) {
-        records.markDestroyed(groupIds);
-    }
-
-    /** Returns the groups that this host has recorded as destroyed, in ascending order. */
-    public List<Long> destroyedGroups() {
-        return records.destroyedGroups();
-    }
-
-    /**
-     * Records that these groups are destroyed, although this host has replicas of them. Those no longer start, and keep
-     * their data until they are deleted. The host reports the destruction to its peers and to the group registry.
-     *
-     * @throws FlotillaException.UnknownGroup if this host has no replica of one of the groups
-     */
-    public void abandon(Collection<Long> groupIds) {
-        records.abandon(groupIds);
-    }
-
-    /**
-     * Forgets that these groups were destroyed, so that this host no longer destroys their replicas on other hosts, and
-     * can join them under a new replica id. Use it only if the history that has destroyed them is given up.
-     */
-    public void forgetDestruction(Collection<Long> groupIds) {
-        records.forgetDestruction(groupIds);
-    }
-
-    /**
-     * Forgets all tombstones of these groups, so that their ids can be used again. Use it only if the history that has
-     * created them is given up, and none of their replicas can run again.
-     */
-    public void forgetGroups(Collection<Long> groupIds) {
-        records.forgetGroups(groupIds);
-    }
-
-    /**
-     * Returns the {@linkplain Groups#uid uid} of a group.
-     *
-     * @throws FlotillaException.UnknownGroup if this host has no replica of the group
-     */
-    public long groupUid(long groupId) {
-        return records.groupUid(groupId);
-    }
-
-    /** Returns the random id of the log store, by which memberships name it. */
-    public long storeIncarnation() {
-        return records.storeIncarnation();
-    }
-
-    /** Whether a peer has disabled this host; see {@link #reenable}. */
-    public boolean isDisabled() {
-        return records.isDisabled();
+        parts.logs().truncate(groupId, appliedIndex);
     }
 
     /**
@@ -294,78 +166,22 @@ public final class StoppedHost implements AutoCloseable {
      * @throws FlotillaException.UnknownGroup if this host has no replica of the group
      */
     public Optional<String> failure(long groupId) {
-        return records.failure(groupId);
+        return parts.records().failure(groupId);
     }
 
     /**
-     * Whether a replica is expected to start and vote: it is not quarantined, and its state did not fail to open at its
-     * last start. A damaged state does not keep it from voting.
+     * The operations that only Flotilla's own modules use.
      *
-     * @throws FlotillaException.UnknownGroup if this host has no replica of the group
+     * @hidden
      */
-    public boolean canRun(long groupId) {
-        return records.canRun(groupId);
-    }
-
-    /**
-     * Returns the outline of a replica's log.
-     *
-     * @throws FlotillaException.UnknownGroup if this host has no replica of the group
-     * @throws FlotillaException.BadDirectory if the log is damaged or missing
-     */
-    public LogOutline outline(long groupId) {
-        return logs.outline(groupId);
-    }
-
-    /**
-     * Returns the state of each group in the registry, including the destroyed ones, as the local replica of the
-     * metadata group has it at the end of its log.
-     *
-     * @throws FlotillaException.UnknownGroup if this host has no such replica
-     * @throws FlotillaException.BadDirectory if its log or snapshot is damaged
-     */
-    public SortedMap<Long, GroupState> registeredGroups() {
-        return logs.registeredGroups();
-    }
-
-    /**
-     * Returns the ids of the hosts in the last placement configuration that this host has known, in ascending order.
-     */
-    public List<String> placedHosts() {
-        return List.copyOf(PeerProbe.placedHosts(host).keySet());
-    }
-
-    /**
-     * Dials peers with this host's transport and certificate, and returns those that answer, ordered by id. It tries
-     * all their known addresses, and skips a peer without any. A peer is listed again for each address that gives
-     * another answer. Neither side records anything. Only the probes use the network.
-     *
-     * @param timeout the longest wait for all peers together
-     * @throws FlotillaException.InvalidRequest if the transport cannot start, for example without its certificate
-     */
-    public List<RunningPeer> probe(Collection<String> hostIds, Duration timeout) {
-        return new PeerProbe(host)
-                .run(hostIds::contains, timeout).stream()
-                        .filter(peer -> peer.unresponsiveAt().isEmpty())
-                        .toList();
-    }
-
-    /**
-     * As {@link #probe(Collection, Duration)}, for every peer of which this host knows an address. It also lists the
-     * peers that are {@linkplain RunningPeer#unresponsiveAt unresponsive}.
-     */
-    public List<RunningPeer> probe(Duration timeout) {
-        return new PeerProbe(host).run(any -> true, timeout);
-    }
-
-    /** Returns the size of the log store. */
-    public StoreInfo storeInfo() {
-        return logs.storeInfo();
+    @SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
+    public OfflineParts parts() {
+        return parts;
     }
 
     /** Unlocks the directory so that the host can be started. Idempotent. */
     @Override
     public void close() {
-        host.close();
+        parts.host().close();
     }
 }

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.TestFactory;
 final class ArchitectureTest {
     private static final String BASE = "io.flotilla";
     private static final String STATE_MACHINES = "io.flotilla.statemachine..";
-    /** Not a package: the records, enums, interfaces and exceptions directly in {@code io.flotilla}. */
+    /** Not a package: the records, enums, interfaces and exceptions in {@code io.flotilla} and its {@code internal}. */
     private static final String WORDS = "words";
 
     /** The packages of Flotilla that each package may use, besides itself. A new package needs a row. */
@@ -59,6 +59,7 @@ final class ArchitectureTest {
             Map.entry("placement", List.of("model", "config", WORDS)),
             Map.entry("raft", List.of("model", "spi", "codec")),
             Map.entry("rsm", List.of("model", "spi", "codec", "config", WORDS, STATE_MACHINES)),
+            Map.entry("internal", List.of(WORDS)),
             Map.entry("report", List.of("spi")),
             Map.entry("request", List.of("model", "spi", "codec", "config", "client", WORDS)),
             Map.entry("snapshot", List.of("model", "spi", "codec", "config", WORDS, STATE_MACHINES)),
@@ -383,7 +384,7 @@ final class ArchitectureTest {
     private static DescribedPredicate<JavaClass> isWord() {
         return DescribedPredicate.describe(
                 "words of the API",
-                c -> c.getPackageName().equals(BASE)
+                c -> Set.of(BASE, BASE + ".internal").contains(c.getPackageName())
                         && (c.isRecord() || c.isEnum() || c.isInterface() || c.isAssignableTo(Throwable.class)));
     }
 

@@ -11,6 +11,8 @@ import io.flotilla.logdb.LmdbLogDb;
 import io.flotilla.rocksdb.*;
 import io.flotilla.server.*;
 import io.flotilla.shards.*;
+import io.flotilla.shards.format.ShardItem;
+import io.flotilla.shards.operator.ShardInspector;
 import io.flotilla.shards.testkit.EntitySchema;
 import io.flotilla.statemachine.*;
 import io.flotilla.transport.*;

@@ -6,6 +6,8 @@ import io.flotilla.json.*;
 import io.flotilla.rocksdb.*;
 import io.flotilla.server.*;
 import io.flotilla.shards.*;
+import io.flotilla.shards.format.ShardItem;
+import io.flotilla.shards.operator.ShardInspector;
 import io.flotilla.transport.*;
 import java.io.*;
 import java.math.*;

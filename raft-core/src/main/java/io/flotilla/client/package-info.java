@@ -1,4 +1,4 @@
-/** Client sessions, which apply each command at most once however often it is retried. */
+/** API: client sessions, which apply each command at most once however often it is retried. */
 @NullMarked
 package io.flotilla.client;
 

@@ -2,7 +2,7 @@ package io.flotilla.codec;
 
 import io.flotilla.ClusterId;
 import io.flotilla.config.Limits;
-import io.flotilla.model.StorePoint;
+import io.flotilla.model.internal.StorePoint;
 import org.jspecify.annotations.Nullable;
 
 /**

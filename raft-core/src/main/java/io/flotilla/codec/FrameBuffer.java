@@ -1,7 +1,7 @@
 package io.flotilla.codec;
 
 import io.flotilla.config.Limits;
-import io.flotilla.model.StorePoint;
+import io.flotilla.model.internal.StorePoint;
 import io.flotilla.spi.FrameParts;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;

@@ -2,9 +2,9 @@ package io.flotilla.codec;
 
 import io.flotilla.config.Limits;
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.Message;
-import io.flotilla.model.Message.Replicate;
-import io.flotilla.model.MessageKind;
+import io.flotilla.model.internal.Message;
+import io.flotilla.model.internal.Message.Replicate;
+import io.flotilla.model.internal.MessageKind;
 import io.flotilla.spi.FrameParts;
 import java.util.List;
 

@@ -2,8 +2,8 @@ package io.flotilla.codec;
 
 import io.flotilla.LeaderInfo;
 import io.flotilla.model.Membership;
-import io.flotilla.model.MembershipEdit;
 import io.flotilla.model.MembershipEntry;
+import io.flotilla.model.internal.MembershipEdit;
 import org.jspecify.annotations.Nullable;
 
 /**

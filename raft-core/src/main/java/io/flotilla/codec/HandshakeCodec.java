@@ -3,7 +3,7 @@ package io.flotilla.codec;
 import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
 import io.flotilla.config.Limits;
-import io.flotilla.model.StorePoint;
+import io.flotilla.model.internal.StorePoint;
 import io.flotilla.spi.BadFrameException;
 import io.flotilla.spi.HandshakeRefusedException.Reason;
 import org.agrona.DirectBuffer;

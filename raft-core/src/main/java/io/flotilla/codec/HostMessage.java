@@ -1,7 +1,7 @@
 package io.flotilla.codec;
 
 import io.flotilla.model.Membership;
-import io.flotilla.model.StorePoint;
+import io.flotilla.model.internal.StorePoint;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

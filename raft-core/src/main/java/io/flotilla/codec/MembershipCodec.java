@@ -17,9 +17,9 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * A membership as bytes: the payload of {@link io.flotilla.model.EntryKind#MEMBERSHIP} entries. One membership has one
- * encoding, on every host: ids ascend, and version 1 is used whenever it can represent the membership, as it can for
- * initial members.
+ * A membership as bytes: the payload of {@link io.flotilla.model.internal.EntryKind#MEMBERSHIP} entries. One membership
+ * has one encoding, on every host: ids ascend, and version 1 is used whenever it can represent the membership, as it
+ * can for initial members.
  *
  * <pre>
  * u8 version (1)                                          u8 version (2)

@@ -1,6 +1,6 @@
 package io.flotilla.codec;
 
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.Message;
 
 /** Receives the messages of a frame, in order. */
 @FunctionalInterface

@@ -1,6 +1,6 @@
 package io.flotilla.codec;
 
-import io.flotilla.model.StorePoint;
+import io.flotilla.model.internal.StorePoint;
 import io.flotilla.spi.BadFrameException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

@@ -5,7 +5,7 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
 /**
- * The payload of an {@link io.flotilla.model.EntryKind#SESSION} entry. Numbers are little endian.
+ * The payload of an {@link io.flotilla.model.internal.EntryKind#SESSION} entry. Numbers are little endian.
  *
  * <pre>
  *  0  u8   operation: 1 open, 2 command, 3 close

@@ -4,7 +4,7 @@ import io.flotilla.config.GroupConfig;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
-import io.flotilla.model.StorePoint;
+import io.flotilla.model.internal.StorePoint;
 import java.util.List;
 
 /** The metadata records that a host keeps in its log store. {@link RecordCodec} encodes them. */

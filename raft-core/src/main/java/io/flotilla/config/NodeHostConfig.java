@@ -1,12 +1,12 @@
 package io.flotilla.config;
 
 import io.flotilla.ClientAccess;
-import io.flotilla.ClusterGuard;
 import io.flotilla.FlotillaException;
 import io.flotilla.HostListener;
 import io.flotilla.HostMetrics;
 import io.flotilla.ReplicaResolver;
-import io.flotilla.model.AdvertisedAddress;
+import io.flotilla.internal.ClusterGuard;
+import io.flotilla.model.internal.AdvertisedAddress;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.DirectoryGuard;
@@ -244,7 +244,12 @@ public final class NodeHostConfig {
         return values.maxClients;
     }
 
-    /** The value of {@link Builder#clusterGuard}; null if it is not set. */
+    /**
+     * The value of {@link Builder#clusterGuard}; null if it is not set.
+     *
+     * @hidden
+     */
+    @SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
     public @Nullable ClusterGuard clusterGuard() {
         return values.clusterGuard;
     }
@@ -481,7 +486,10 @@ public final class NodeHostConfig {
         /**
          * Gives the host a cluster id, and a check of its peers' ids. Without a guard, which is the default, it accepts
          * every peer of its deployment.
+         *
+         * @hidden
          */
+        @SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
         public Builder clusterGuard(ClusterGuard guard) {
             clusterGuard = Objects.requireNonNull(guard, "guard");
             return this;

@@ -1,4 +1,6 @@
-/** Immutable host, engine and group settings, validated individually and against each other when they are built. */
+/**
+ * API: immutable host, engine and group settings, validated individually and against each other when they are built.
+ */
 @NullMarked
 package io.flotilla.config;
 

@@ -1,8 +1,8 @@
 package io.flotilla.engine;
 
-import io.flotilla.ClusterGuard;
 import io.flotilla.ClusterId;
 import io.flotilla.codec.Handshake;
+import io.flotilla.internal.ClusterGuard;
 import io.flotilla.spi.BadFrameException;
 import io.flotilla.spi.HandshakeRefusedException;
 import io.flotilla.spi.Transport.ConnectionInfo;

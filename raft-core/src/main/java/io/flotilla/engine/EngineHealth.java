@@ -1,8 +1,8 @@
 package io.flotilla.engine;
 
-import io.flotilla.ClusterGuard;
 import io.flotilla.engine.log.LogWriter;
 import io.flotilla.engine.log.StoreStall;
+import io.flotilla.internal.ClusterGuard;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 

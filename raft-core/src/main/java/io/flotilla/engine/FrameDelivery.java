@@ -3,7 +3,7 @@ package io.flotilla.engine;
 import io.flotilla.FlotillaException;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.engine.worker.InboundBatch;
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.Message;
 import io.flotilla.replica.Replica;
 
 /** Passes the contents of inbound frames to the replicas and other parts of a step worker. Owned by that worker. */

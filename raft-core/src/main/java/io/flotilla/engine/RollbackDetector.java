@@ -12,7 +12,7 @@ import io.flotilla.engine.identity.StoreHistory;
 import io.flotilla.engine.log.LogWriter;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.WorkerEvent;
-import io.flotilla.model.StorePoint;
+import io.flotilla.model.internal.StorePoint;
 import io.flotilla.spi.HandshakeRefusedException;
 import io.flotilla.spi.HandshakeRefusedException.Reason;
 import io.flotilla.spi.LogDb;

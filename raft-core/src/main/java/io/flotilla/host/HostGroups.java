@@ -2,8 +2,6 @@ package io.flotilla.host;
 
 import static io.flotilla.request.Futures.catchIntoFuture;
 
-import io.flotilla.ClusterGuard;
-import io.flotilla.CommandFailure;
 import io.flotilla.ConsistencyReport;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
@@ -12,7 +10,6 @@ import io.flotilla.Groups;
 import io.flotilla.LeaderInfo;
 import io.flotilla.OpenSnapshot;
 import io.flotilla.RecordedReplica;
-import io.flotilla.SnapshotCut;
 import io.flotilla.SnapshotInfo;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.engine.Engine;
@@ -31,18 +28,20 @@ import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.host.replicas.ReplicaLifecycle;
 import io.flotilla.host.replicas.StartQueue;
+import io.flotilla.internal.ClusterGuard;
+import io.flotilla.internal.CommandFailure;
+import io.flotilla.internal.SnapshotCut;
 import io.flotilla.model.Compression;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
-import io.flotilla.model.MembershipEdit;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.ReplicaKey;
+import io.flotilla.model.internal.MembershipEdit;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.CallerFuture;
 import io.flotilla.request.EngineThreads;
 import io.flotilla.request.Futures;
-import io.flotilla.request.LeaderCalls;
 import io.flotilla.request.Leadership;
 import io.flotilla.request.ReadyRequest;
 import io.flotilla.request.Request;
@@ -72,8 +71,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Implements {@link Groups}. */
-public final class HostGroups implements Groups, LeaderCalls.Host {
+/** Implements {@link Groups}. Its other public methods are hooks for Flotilla's own modules. */
+public final class HostGroups implements Groups {
     private static final Logger LOG = LoggerFactory.getLogger(HostGroups.class);
 
     private final Engine engine;
@@ -159,7 +158,7 @@ public final class HostGroups implements Groups, LeaderCalls.Host {
         });
     }
 
-    @Override
+    /** As {@link #list}, including the destroyed groups, whose ids cannot be used again. */
     public CompletableFuture<SortedMap<Long, GroupState>> listAll(Duration timeout) {
         return catchIntoFuture(() -> requireRegistry().list(timeout));
     }
@@ -368,22 +367,20 @@ public final class HostGroups implements Groups, LeaderCalls.Host {
         return useFeature(groupId, GroupFeatures.TIME, 0, timeout);
     }
 
-    @Override
-    public CompletableFuture<@Nullable Void> enableShardMessages(long groupId, Duration timeout) {
-        return useFeature(groupId, GroupFeatures.SHARD_MESSAGES, 0, timeout);
+    /**
+     * Records one of the shards' {@link GroupFeatures} in a group's membership, so that hosts of earlier releases
+     * cannot join it or apply its later entries. Idempotent; does not block.
+     */
+    public CompletableFuture<@Nullable Void> enableFeature(long groupId, long feature, Duration timeout) {
+        return useFeature(groupId, feature, 0, timeout);
     }
 
-    @Override
-    public CompletableFuture<@Nullable Void> enableShardFormat4(long groupId, Duration timeout) {
-        return useFeature(groupId, GroupFeatures.SHARD_FORMAT_4, 0, timeout);
-    }
-
-    @Override
-    public CompletableFuture<@Nullable Void> enableShardFormat5(long groupId, Duration timeout) {
-        return useFeature(groupId, GroupFeatures.SHARD_FORMAT_5, 0, timeout);
-    }
-
-    @Override
+    /**
+     * Lets the local replica lead only while no other voter can, until it stops. Use it if this build cannot serve the
+     * group's data. The replica still votes and applies entries, but a learner is not promoted. Does not block.
+     *
+     * @throws FlotillaException.UnknownGroup if no replica of the group runs here
+     */
     public void declineLeadership(long groupId) {
         ReplicaHandle handle = handle(groupId);
         handle.declineLeadership();
@@ -409,7 +406,12 @@ public final class HostGroups implements Groups, LeaderCalls.Host {
         return change(groupId, new MembershipEdit.OneHost(hostId, Objects.requireNonNull(member, "member")), timeout);
     }
 
-    @Override
+    /**
+     * Has a host read its whole state of a group, as {@link #rebuild} does before it deletes another copy. That can
+     * take long, so repeat the call until it returns true. A state in memory needs no verification.
+     *
+     * @return whether the state was found sound within the last minute. Fails if the host runs no sound replica
+     */
     public CompletableFuture<Boolean> verifyState(long groupId, String hostId, Duration timeout) {
         return catchIntoFuture(() -> rebuilds.verifyState(groupId, hostId, timeout));
     }
@@ -499,7 +501,6 @@ public final class HostGroups implements Groups, LeaderCalls.Host {
         return transferPacer.run(groupId, timeout, left -> calls.transfer(groupId, targetHostId, left));
     }
 
-    @Override
     public Leadership leadership() {
         return new HostLeadership(engine, replicas);
     }
@@ -568,23 +569,25 @@ public final class HostGroups implements Groups, LeaderCalls.Host {
         return exports.open(groupId);
     }
 
-    @Override
+    /**
+     * Fixes the state of the local replica for an export, and returns before that state is read and verified. So the
+     * cuts of many groups can lie close together. A cut has every write that was acknowledged before this call. The
+     * caller closes the result. Blocks.
+     *
+     * @throws FlotillaException.NoLeader if no quorum answers within five election timeouts
+     * @throws FlotillaException.SnapshotFailed if the state cannot be captured
+     */
     public SnapshotCut cutSnapshot(long groupId) {
         EngineThreads.requireNonEngineThread("cutSnapshot");
         lifecycle.requireOpen();
         return exports.cut(groupId);
     }
 
-    @Override
+    /** Returns the commands that have quarantined local replicas until their next start. Does not block. */
     public List<CommandFailure> commandFailures() {
         return replicas.all().stream()
                 .flatMap(handle -> Stream.ofNullable(handle.commandFailure()))
                 .toList();
-    }
-
-    @Override
-    public boolean hasActiveVoter(long groupId) {
-        return requests.hasActiveVoter(groupId);
     }
 
     private ReplicaHandle handle(long groupId) {

@@ -1,8 +1,8 @@
 package io.flotilla.host;
 
-import io.flotilla.ClusterGuard;
 import io.flotilla.ClusterId;
 import io.flotilla.LogPosition;
+import io.flotilla.internal.ClusterGuard;
 import io.flotilla.raft.Repair;
 import io.flotilla.replica.ReplicaHandle;
 import org.jspecify.annotations.Nullable;

@@ -9,7 +9,7 @@ import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
-import io.flotilla.model.MembershipEdit;
+import io.flotilla.model.internal.MembershipEdit;
 import io.flotilla.request.Futures;
 import java.time.Duration;
 import java.util.List;

@@ -2,12 +2,12 @@ package io.flotilla.host;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.OpenSnapshot;
-import io.flotilla.SnapshotCut;
 import io.flotilla.SnapshotInfo;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.config.Limits;
 import io.flotilla.engine.runtime.HostThreads;
 import io.flotilla.host.calls.RequestIntake;
+import io.flotilla.internal.SnapshotCut;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.request.Request;

@@ -13,6 +13,7 @@ import static io.flotilla.model.EntryBlock.UNCOMPRESSED_LENGTH_OFFSET;
 import static io.flotilla.model.EntryBlock.VERSION;
 import static io.flotilla.model.EntryBlock.VERSION_OFFSET;
 
+import io.flotilla.model.internal.EntryKind;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;

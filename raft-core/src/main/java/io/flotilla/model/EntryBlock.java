@@ -1,5 +1,7 @@
 package io.flotilla.model;
 
+import io.flotilla.model.internal.EntryBlockBuilder;
+import io.flotilla.model.internal.EntryCursor;
 import java.util.Objects;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -11,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * header (little endian)                      entry
  *   0  u8   version (1)                         0  i32  payload length
- *   1  u8   flags (0)                           4  u8   kind ({@link EntryKind})
+ *   1  u8   flags (0)                           4  u8   kind ({@code EntryKind})
  *   2  u8   codec (0 = none, 1 = LZ4)           5       payload
  *   3  u8   reserved (0)
  *   4  i32  length, header included
@@ -88,8 +90,23 @@ public final class EntryBlock {
                 BlockCheck.longAt(bytes, offset + TERM_OFFSET));
     }
 
-    /** The checksum of a whole block whose bytes begin at {@code offset}; the stored checksum itself is left out. */
-    static int checksum(byte[] bytes, int offset, int length, long groupUid) {
+    /**
+     * Wraps a whole block that this process has encoded, without a check.
+     *
+     * @hidden
+     */
+    @SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
+    public static EntryBlock unchecked(byte[] bytes, int entryCount, long firstIndex, long term) {
+        return new EntryBlock(bytes, 0, bytes.length, entryCount, firstIndex, term);
+    }
+
+    /**
+     * The checksum of a whole block whose bytes begin at {@code offset}; the stored checksum itself is left out.
+     *
+     * @hidden
+     */
+    @SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
+    public static int checksum(byte[] bytes, int offset, int length, long groupUid) {
         CRC32C crc = new CRC32C();
         for (int shift = 0; shift < Long.SIZE; shift += Byte.SIZE) {
             crc.update((int) (groupUid >>> shift));
@@ -134,7 +151,7 @@ public final class EntryBlock {
         return term;
     }
 
-    /** The {@link EntryKind} shared by all entries of the block. A membership entry always has a block to itself. */
+    /** The {@code EntryKind} shared by all entries of the block. A membership entry always has a block to itself. */
     public byte kind() {
         return bytes[offset + HEADER_LENGTH + (isCompressed() ? 0 : ENTRY_KIND_OFFSET)];
     }

@@ -2,8 +2,8 @@ package io.flotilla.placement;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.config.Limits;
-import io.flotilla.model.AdvertisedAddress;
-import io.flotilla.model.HostIds;
+import io.flotilla.model.internal.AdvertisedAddress;
+import io.flotilla.model.internal.HostIds;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;

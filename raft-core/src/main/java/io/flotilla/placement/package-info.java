@@ -1,4 +1,4 @@
-/** Automatic placement of replicas and leaders. Start with {@link io.flotilla.placement.Placement}. */
+/** API: automatic placement of replicas and leaders. Start with {@link io.flotilla.placement.Placement}. */
 @NullMarked
 package io.flotilla.placement;
 

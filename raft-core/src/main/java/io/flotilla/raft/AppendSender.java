@@ -1,10 +1,10 @@
 package io.flotilla.raft;
 
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.LocalInput.RangeRead;
-import io.flotilla.model.Message.Replicate;
-import io.flotilla.model.MessageKind;
-import io.flotilla.model.Update.RangeWanted;
+import io.flotilla.model.internal.LocalInput.RangeRead;
+import io.flotilla.model.internal.Message.Replicate;
+import io.flotilla.model.internal.MessageKind;
+import io.flotilla.model.internal.Update.RangeWanted;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package io.flotilla.raft;
 
-import io.flotilla.model.Message.RequestVote;
-import io.flotilla.model.Message.VoteResponse;
+import io.flotilla.model.internal.Message.RequestVote;
+import io.flotilla.model.internal.Message.VoteResponse;
 import io.flotilla.raft.Quorum.VoteResult;
 
 /** Runs an election (thesis §3.4). Its own vote counts only once it is durable, like any other. */

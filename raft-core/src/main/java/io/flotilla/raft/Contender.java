@@ -1,8 +1,8 @@
 package io.flotilla.raft;
 
-import io.flotilla.model.Message.Heartbeat;
-import io.flotilla.model.Message.Replicate;
-import io.flotilla.model.Message.SnapshotOffer;
+import io.flotilla.model.internal.Message.Heartbeat;
+import io.flotilla.model.internal.Message.Replicate;
+import io.flotilla.model.internal.Message.SnapshotOffer;
 
 /**
  * A candidate or pre-candidate. It knows no leader, and becomes a follower as soon as a leader of its term contacts

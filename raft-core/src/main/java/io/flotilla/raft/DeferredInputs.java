@@ -1,12 +1,12 @@
 package io.flotilla.raft;
 
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.EntryKind;
-import io.flotilla.model.LocalInput;
 import io.flotilla.model.LogWrite;
-import io.flotilla.model.Message.Replicate;
-import io.flotilla.model.Message.ReplicateAck;
 import io.flotilla.model.ReplicaKey;
+import io.flotilla.model.internal.EntryKind;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message.Replicate;
+import io.flotilla.model.internal.Message.ReplicateAck;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,9 +1,9 @@
 package io.flotilla.raft;
 
-import io.flotilla.model.Message.PreVote;
-import io.flotilla.model.Message.PreVoteResponse;
-import io.flotilla.model.Message.RequestVote;
-import io.flotilla.model.Message.VoteResponse;
+import io.flotilla.model.internal.Message.PreVote;
+import io.flotilla.model.internal.Message.PreVoteResponse;
+import io.flotilla.model.internal.Message.RequestVote;
+import io.flotilla.model.internal.Message.VoteResponse;
 
 /** Starts elections and answers vote requests. This logic is the same in every role. */
 final class Election {

@@ -1,15 +1,15 @@
 package io.flotilla.raft;
 
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.Message;
-import io.flotilla.model.Message.Heartbeat;
-import io.flotilla.model.Message.HeartbeatResponse;
-import io.flotilla.model.Message.ReadIndexResponse;
-import io.flotilla.model.Message.Replicate;
-import io.flotilla.model.Message.ReplicateAck;
-import io.flotilla.model.Message.ReplicateReject;
-import io.flotilla.model.Message.SnapshotOffer;
-import io.flotilla.model.Message.TimeoutNow;
+import io.flotilla.model.internal.Message;
+import io.flotilla.model.internal.Message.Heartbeat;
+import io.flotilla.model.internal.Message.HeartbeatResponse;
+import io.flotilla.model.internal.Message.ReadIndexResponse;
+import io.flotilla.model.internal.Message.Replicate;
+import io.flotilla.model.internal.Message.ReplicateAck;
+import io.flotilla.model.internal.Message.ReplicateReject;
+import io.flotilla.model.internal.Message.SnapshotOffer;
+import io.flotilla.model.internal.Message.TimeoutNow;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

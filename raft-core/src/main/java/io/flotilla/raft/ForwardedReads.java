@@ -1,8 +1,8 @@
 package io.flotilla.raft;
 
-import io.flotilla.model.Message.ReadIndexRequest;
-import io.flotilla.model.Message.ReadIndexResponse;
-import io.flotilla.model.Update;
+import io.flotilla.model.internal.Message.ReadIndexRequest;
+import io.flotilla.model.internal.Message.ReadIndexResponse;
+import io.flotilla.model.internal.Update;
 import org.agrona.collections.LongArrayList;
 
 /**

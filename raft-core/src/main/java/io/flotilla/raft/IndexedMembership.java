@@ -2,7 +2,7 @@ package io.flotilla.raft;
 
 import io.flotilla.model.Member;
 import io.flotilla.model.Membership;
-import io.flotilla.model.SharedValues;
+import io.flotilla.model.internal.SharedValues;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.SortedSet;

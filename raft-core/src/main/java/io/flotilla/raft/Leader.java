@@ -1,18 +1,18 @@
 package io.flotilla.raft;
 
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.EntryBlockBuilder;
-import io.flotilla.model.EntryKind;
-import io.flotilla.model.LocalInput;
 import io.flotilla.model.Membership;
-import io.flotilla.model.Message.Heartbeat;
-import io.flotilla.model.Message.HeartbeatResponse;
-import io.flotilla.model.Message.ReadIndexRequest;
-import io.flotilla.model.Message.Replicate;
-import io.flotilla.model.Message.ReplicateAck;
-import io.flotilla.model.Message.ReplicateReject;
-import io.flotilla.model.Message.SnapshotOffer;
-import io.flotilla.model.Message.TimeoutNow;
+import io.flotilla.model.internal.EntryBlockBuilder;
+import io.flotilla.model.internal.EntryKind;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message.Heartbeat;
+import io.flotilla.model.internal.Message.HeartbeatResponse;
+import io.flotilla.model.internal.Message.ReadIndexRequest;
+import io.flotilla.model.internal.Message.Replicate;
+import io.flotilla.model.internal.Message.ReplicateAck;
+import io.flotilla.model.internal.Message.ReplicateReject;
+import io.flotilla.model.internal.Message.SnapshotOffer;
+import io.flotilla.model.internal.Message.TimeoutNow;
 import org.jspecify.annotations.Nullable;
 
 /**

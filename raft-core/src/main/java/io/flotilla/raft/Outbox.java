@@ -1,10 +1,10 @@
 package io.flotilla.raft;
 
-import io.flotilla.model.Message;
-import io.flotilla.model.Message.PreVote;
-import io.flotilla.model.Message.ReplicateAck;
-import io.flotilla.model.Message.VoteResponse;
-import io.flotilla.model.Update;
+import io.flotilla.model.internal.Message;
+import io.flotilla.model.internal.Message.PreVote;
+import io.flotilla.model.internal.Message.ReplicateAck;
+import io.flotilla.model.internal.Message.VoteResponse;
+import io.flotilla.model.internal.Update;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 

@@ -9,7 +9,7 @@ public interface PeerView {
 
     /**
      * Takes credit for one message. After false, the leader sends the member no entries until it gets {@link
-     * io.flotilla.model.LocalInput.CreditAvailable}.
+     * io.flotilla.model.internal.LocalInput.CreditAvailable}.
      *
      * @param lags whether the member will still lack committed entries after this message
      */

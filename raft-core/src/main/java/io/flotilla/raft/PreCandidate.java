@@ -1,6 +1,6 @@
 package io.flotilla.raft;
 
-import io.flotilla.model.Message.PreVoteResponse;
+import io.flotilla.model.internal.Message.PreVoteResponse;
 import io.flotilla.raft.Quorum.VoteResult;
 
 /**

@@ -1,6 +1,6 @@
 package io.flotilla.raft;
 
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.Message;
 import io.flotilla.raft.Support.Liveness;
 
 /**

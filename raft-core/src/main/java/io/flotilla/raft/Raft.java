@@ -1,19 +1,19 @@
 package io.flotilla.raft;
 
 import io.flotilla.model.HardState;
-import io.flotilla.model.LocalInput;
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.Membership;
-import io.flotilla.model.Message;
-import io.flotilla.model.Message.Heartbeat;
-import io.flotilla.model.Message.HeartbeatResponse;
-import io.flotilla.model.Message.PreVote;
-import io.flotilla.model.Message.PreVoteResponse;
-import io.flotilla.model.Message.ReadIndexResponse;
-import io.flotilla.model.Message.Removed;
-import io.flotilla.model.Message.Replicate;
-import io.flotilla.model.Message.RequestVote;
-import io.flotilla.model.Update;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message;
+import io.flotilla.model.internal.Message.Heartbeat;
+import io.flotilla.model.internal.Message.HeartbeatResponse;
+import io.flotilla.model.internal.Message.PreVote;
+import io.flotilla.model.internal.Message.PreVoteResponse;
+import io.flotilla.model.internal.Message.ReadIndexResponse;
+import io.flotilla.model.internal.Message.Removed;
+import io.flotilla.model.internal.Message.Replicate;
+import io.flotilla.model.internal.Message.RequestVote;
+import io.flotilla.model.internal.Update;
 import io.flotilla.spi.RandomSource;
 import org.jspecify.annotations.Nullable;
 

@@ -3,11 +3,11 @@ package io.flotilla.raft;
 import io.flotilla.codec.CorruptRecordException;
 import io.flotilla.codec.MembershipCodec;
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.EntryCursor;
-import io.flotilla.model.EntryKind;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.TermRuns;
+import io.flotilla.model.internal.EntryCursor;
+import io.flotilla.model.internal.EntryKind;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

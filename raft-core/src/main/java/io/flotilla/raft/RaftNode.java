@@ -2,14 +2,14 @@ package io.flotilla.raft;
 
 import io.flotilla.config.Limits;
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.KnownStores;
-import io.flotilla.model.LocalInput;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
-import io.flotilla.model.Message;
 import io.flotilla.model.ReplicaKey;
-import io.flotilla.model.Update;
+import io.flotilla.model.internal.KnownStores;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message;
+import io.flotilla.model.internal.Update;
 import io.flotilla.spi.RandomSource;
 import java.util.List;
 import java.util.SortedMap;

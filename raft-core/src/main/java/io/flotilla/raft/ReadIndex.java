@@ -1,6 +1,6 @@
 package io.flotilla.raft;
 
-import io.flotilla.model.Update;
+import io.flotilla.model.internal.Update;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.flotilla.raft;
 
-import io.flotilla.model.KnownStores;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
+import io.flotilla.model.internal.KnownStores;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;

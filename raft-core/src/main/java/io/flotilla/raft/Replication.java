@@ -2,10 +2,10 @@ package io.flotilla.raft;
 
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
-import io.flotilla.model.Message.Heartbeat;
-import io.flotilla.model.Message.Invite;
-import io.flotilla.model.Message.MatchedByAll;
-import io.flotilla.model.Message.ReplicateReject;
+import io.flotilla.model.internal.Message.Heartbeat;
+import io.flotilla.model.internal.Message.Invite;
+import io.flotilla.model.internal.Message.MatchedByAll;
+import io.flotilla.model.internal.Message.ReplicateReject;
 import org.jspecify.annotations.Nullable;
 
 /**

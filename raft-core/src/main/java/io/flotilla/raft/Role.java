@@ -1,19 +1,19 @@
 package io.flotilla.raft;
 
-import io.flotilla.model.LocalInput;
-import io.flotilla.model.Message;
-import io.flotilla.model.Message.Heartbeat;
-import io.flotilla.model.Message.HeartbeatResponse;
-import io.flotilla.model.Message.MatchedByAll;
-import io.flotilla.model.Message.PreVoteResponse;
-import io.flotilla.model.Message.ReadIndexRequest;
-import io.flotilla.model.Message.ReadIndexResponse;
-import io.flotilla.model.Message.Replicate;
-import io.flotilla.model.Message.ReplicateAck;
-import io.flotilla.model.Message.ReplicateReject;
-import io.flotilla.model.Message.SnapshotOffer;
-import io.flotilla.model.Message.TimeoutNow;
-import io.flotilla.model.Message.VoteResponse;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message;
+import io.flotilla.model.internal.Message.Heartbeat;
+import io.flotilla.model.internal.Message.HeartbeatResponse;
+import io.flotilla.model.internal.Message.MatchedByAll;
+import io.flotilla.model.internal.Message.PreVoteResponse;
+import io.flotilla.model.internal.Message.ReadIndexRequest;
+import io.flotilla.model.internal.Message.ReadIndexResponse;
+import io.flotilla.model.internal.Message.Replicate;
+import io.flotilla.model.internal.Message.ReplicateAck;
+import io.flotilla.model.internal.Message.ReplicateReject;
+import io.flotilla.model.internal.Message.SnapshotOffer;
+import io.flotilla.model.internal.Message.TimeoutNow;
+import io.flotilla.model.internal.Message.VoteResponse;
 
 /**
  * The behaviour and state of one role. State that outlives a role change is in {@link Raft}. Messages that arrive here

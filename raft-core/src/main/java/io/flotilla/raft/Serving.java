@@ -1,6 +1,6 @@
 package io.flotilla.raft;
 
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.Message;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.LongPredicate;

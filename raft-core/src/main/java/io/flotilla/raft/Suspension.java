@@ -1,6 +1,6 @@
 package io.flotilla.raft;
 
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.Message;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongPredicate;

@@ -1,8 +1,8 @@
 package io.flotilla.raft;
 
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.EntryBlockBuilder;
-import io.flotilla.model.EntryKind;
+import io.flotilla.model.internal.EntryBlockBuilder;
+import io.flotilla.model.internal.EntryKind;
 import java.util.ArrayList;
 import java.util.List;
 

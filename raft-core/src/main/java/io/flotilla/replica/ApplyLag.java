@@ -1,6 +1,6 @@
 package io.flotilla.replica;
 
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.Message;
 
 /**
  * Measures how long a replica's committed entries wait until they are applied. Owned by the step worker.

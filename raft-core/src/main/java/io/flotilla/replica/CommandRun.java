@@ -2,9 +2,9 @@ package io.flotilla.replica;
 
 import io.flotilla.model.CorruptBlockException;
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.EntryBlockBuilder;
-import io.flotilla.model.EntryKind;
-import io.flotilla.model.LargeCommand;
+import io.flotilla.model.internal.EntryBlockBuilder;
+import io.flotilla.model.internal.EntryKind;
+import io.flotilla.model.internal.LargeCommand;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.rsm.RunReader;
 import io.flotilla.spi.LogDbException;

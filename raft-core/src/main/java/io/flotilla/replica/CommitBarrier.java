@@ -1,6 +1,6 @@
 package io.flotilla.replica;
 
-import io.flotilla.model.LocalInput;
+import io.flotilla.model.internal.LocalInput;
 import io.flotilla.raft.RaftNode;
 
 /**

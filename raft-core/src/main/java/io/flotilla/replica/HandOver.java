@@ -1,7 +1,7 @@
 package io.flotilla.replica;
 
-import io.flotilla.model.LocalInput;
-import io.flotilla.model.Update;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Update;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.raft.Serving;

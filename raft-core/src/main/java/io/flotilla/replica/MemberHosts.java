@@ -3,7 +3,7 @@ package io.flotilla.replica;
 import io.flotilla.model.Member;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
-import io.flotilla.model.SharedValues;
+import io.flotilla.model.internal.SharedValues;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;

@@ -2,14 +2,14 @@ package io.flotilla.replica;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.config.Limits;
-import io.flotilla.model.AdvertisedAddress;
 import io.flotilla.model.GroupFeatures;
-import io.flotilla.model.HostIds;
-import io.flotilla.model.KnownStores;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
+import io.flotilla.model.internal.AdvertisedAddress;
+import io.flotilla.model.internal.HostIds;
+import io.flotilla.model.internal.KnownStores;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;

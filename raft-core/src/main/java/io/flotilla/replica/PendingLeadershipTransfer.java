@@ -2,7 +2,7 @@ package io.flotilla.replica;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
-import io.flotilla.model.Update;
+import io.flotilla.model.internal.Update;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.request.TransferRequest;

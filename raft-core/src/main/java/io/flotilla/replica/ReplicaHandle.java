@@ -1,6 +1,5 @@
 package io.flotilla.replica;
 
-import io.flotilla.CommandFailure;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.LeaderInfo;
@@ -11,10 +10,11 @@ import io.flotilla.codec.StoredRecord.RetainedLogRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.Limits;
+import io.flotilla.internal.CommandFailure;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
-import io.flotilla.model.MemoryBudget;
 import io.flotilla.model.ReplicaKey;
+import io.flotilla.model.internal.MemoryBudget;
 import io.flotilla.request.ProposalLimit;
 import io.flotilla.request.RequestMemory;
 import io.flotilla.rsm.ReplicaMachine;

@@ -1,7 +1,7 @@
 package io.flotilla.replica;
 
 import io.flotilla.model.Membership;
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.Message;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,7 +1,7 @@
 package io.flotilla.replica;
 
-import io.flotilla.model.Message;
 import io.flotilla.model.ReplicaKey;
+import io.flotilla.model.internal.Message;
 import io.flotilla.snapshot.SnapshotSaver;
 
 /** Runs the saves and transfers of a step worker's replicas. Called on that worker's thread, within an iteration. */

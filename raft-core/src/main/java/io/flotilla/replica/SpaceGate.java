@@ -2,8 +2,8 @@ package io.flotilla.replica;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.codec.SessionEntry;
-import io.flotilla.model.EntryKind;
 import io.flotilla.model.Membership;
+import io.flotilla.model.internal.EntryKind;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.request.Proposal;
 import io.flotilla.snapshot.DiskReports;

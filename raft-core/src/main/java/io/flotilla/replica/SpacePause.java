@@ -1,7 +1,7 @@
 package io.flotilla.replica;
 
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.EntryKind;
+import io.flotilla.model.internal.EntryKind;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.snapshot.DiskSpace;

@@ -1,7 +1,7 @@
 package io.flotilla.replica;
 
 import io.flotilla.codec.SessionEntry;
-import io.flotilla.model.EntryKind;
+import io.flotilla.model.internal.EntryKind;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ProposalBatch;
 import java.nio.ByteBuffer;

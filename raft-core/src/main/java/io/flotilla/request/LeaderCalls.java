@@ -22,10 +22,4 @@ public interface LeaderCalls {
     default boolean hasLongCalls(long groupId) {
         return false;
     }
-
-    /** Implemented by a host's {@link io.flotilla.Groups}. */
-    interface Host {
-
-        Leadership leadership();
-    }
 }

@@ -4,7 +4,7 @@ import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
 import io.flotilla.codec.SessionEntry;
 import io.flotilla.config.Limits;
-import io.flotilla.model.EntryKind;
+import io.flotilla.model.internal.EntryKind;
 
 /** A command for a group's log. It is the only object that the leader's host allocates for each proposal. */
 public sealed class Proposal extends RoutedRequest<ProposalResult>

@@ -1,7 +1,7 @@
 package io.flotilla.request;
 
 import io.flotilla.config.Limits;
-import io.flotilla.model.MemoryBudget;
+import io.flotilla.model.internal.MemoryBudget;
 import java.util.concurrent.atomic.AtomicLongFieldUpdater;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package io.flotilla.request;
 
 import io.flotilla.model.Membership;
-import io.flotilla.model.MembershipEdit;
+import io.flotilla.model.internal.MembershipEdit;
 
 /** A membership change. Completes with the resulting membership. */
 public final class ReconfigureRequest extends TimedRequest<Membership> {

@@ -1,6 +1,6 @@
 package io.flotilla.request;
 
-import io.flotilla.model.MemoryBudget;
+import io.flotilla.model.internal.MemoryBudget;
 import io.flotilla.spi.Clock;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;

@@ -3,7 +3,7 @@ package io.flotilla.request;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.Routing;
-import io.flotilla.model.EntryKind;
+import io.flotilla.model.internal.EntryKind;
 import org.jspecify.annotations.Nullable;
 
 /** One attempt of a session entry, on the host or client that repeats it. Owned by the thread that routes it. */

@@ -2,8 +2,8 @@ package io.flotilla.rsm;
 
 import io.flotilla.codec.SessionEntry;
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.EntryCursor;
-import io.flotilla.model.EntryKind;
+import io.flotilla.model.internal.EntryCursor;
+import io.flotilla.model.internal.EntryKind;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.CommandBatch;
 import io.flotilla.statemachine.Result;

@@ -2,8 +2,8 @@ package io.flotilla.rsm;
 
 import io.flotilla.codec.SessionEntry;
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.EntryCursor;
-import io.flotilla.model.EntryKind;
+import io.flotilla.model.internal.EntryCursor;
+import io.flotilla.model.internal.EntryKind;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;

@@ -1,8 +1,8 @@
 package io.flotilla.rsm;
 
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.LargeCommand;
 import io.flotilla.model.ReplicaKey;
+import io.flotilla.model.internal.LargeCommand;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.flotilla.rsm;
 
 import io.flotilla.ProposalResult;
 import io.flotilla.config.Limits;
-import io.flotilla.model.MemoryBudget;
+import io.flotilla.model.internal.MemoryBudget;
 import java.util.Arrays;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;

@@ -3,7 +3,7 @@ package io.flotilla.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.ClusterId;
-import io.flotilla.model.StorePoint;
+import io.flotilla.model.internal.StorePoint;
 import io.flotilla.spi.BadFrameException;
 import java.nio.charset.StandardCharsets;
 import org.agrona.concurrent.UnsafeBuffer;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import io.flotilla.model.Membership;
-import io.flotilla.model.Message;
-import io.flotilla.model.MessageKind;
+import io.flotilla.model.internal.Message;
+import io.flotilla.model.internal.MessageKind;
 import io.flotilla.spi.BadFrameException;
 import io.flotilla.testkit.AllocationMeter;
 import io.flotilla.testkit.AllocationMeter.Decoding;

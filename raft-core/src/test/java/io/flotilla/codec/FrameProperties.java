@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.Outcome;
-import io.flotilla.model.Message;
-import io.flotilla.model.Message.Replicate;
+import io.flotilla.model.internal.Message;
+import io.flotilla.model.internal.Message.Replicate;
 import io.flotilla.spi.BadFrameException;
 import io.flotilla.testkit.TestFrames;
 import java.nio.ByteOrder;

@@ -1,6 +1,6 @@
 package io.flotilla.codec;
 
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.Message;
 import io.flotilla.spi.BadFrameException;
 import io.flotilla.spi.FrameParts;
 import java.nio.ByteBuffer;

@@ -2,8 +2,8 @@ package io.flotilla.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.model.Message;
-import io.flotilla.model.MessageKind;
+import io.flotilla.model.internal.Message;
+import io.flotilla.model.internal.MessageKind;
 import io.flotilla.spi.BadFrameException;
 import java.util.Arrays;
 import java.util.List;

@@ -19,7 +19,7 @@ import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
-import io.flotilla.model.StorePoint;
+import io.flotilla.model.internal.StorePoint;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.List;

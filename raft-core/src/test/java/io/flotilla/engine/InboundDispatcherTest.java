@@ -16,7 +16,7 @@ import io.flotilla.engine.identity.AddressBook;
 import io.flotilla.engine.identity.RefusedHosts;
 import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.model.GroupFeatures;
-import io.flotilla.model.StorePoint;
+import io.flotilla.model.internal.StorePoint;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.EngineAgent;

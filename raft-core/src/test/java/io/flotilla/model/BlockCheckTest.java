@@ -2,6 +2,8 @@ package io.flotilla.model;
 
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import io.flotilla.model.internal.EntryBlockBuilder;
+import io.flotilla.model.internal.EntryKind;
 import java.nio.ByteOrder;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -3,6 +3,9 @@ package io.flotilla.model;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
+import io.flotilla.model.internal.EntryBlockBuilder;
+import io.flotilla.model.internal.EntryCursor;
+import io.flotilla.model.internal.EntryKind;
 import io.flotilla.testkit.AllocationMeter;
 import io.flotilla.testkit.Damage;
 import java.nio.ByteOrder;

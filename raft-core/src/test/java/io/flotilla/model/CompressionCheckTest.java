@@ -2,6 +2,8 @@ package io.flotilla.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.model.internal.EntryBlockBuilder;
+import io.flotilla.model.internal.EntryKind;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -1,5 +1,7 @@
 package io.flotilla.model;
 
+import io.flotilla.model.internal.EntryBlockBuilder;
+import io.flotilla.model.internal.EntryKind;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.List;

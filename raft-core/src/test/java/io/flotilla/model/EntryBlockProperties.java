@@ -3,6 +3,9 @@ package io.flotilla.model;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import io.flotilla.model.internal.EntryBlockBuilder;
+import io.flotilla.model.internal.EntryCursor;
+import io.flotilla.model.internal.EntryKind;
 import io.flotilla.testkit.SeededRandom;
 import java.util.ArrayList;
 import java.util.Arrays;

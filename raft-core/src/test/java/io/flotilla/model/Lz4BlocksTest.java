@@ -4,6 +4,8 @@ import static io.flotilla.model.DamagedBlocks.UID;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.model.internal.EntryBlockBuilder;
+import io.flotilla.model.internal.EntryKind;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;

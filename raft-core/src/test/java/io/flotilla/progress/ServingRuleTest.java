@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.Routing;
 import io.flotilla.model.MemberSpec;
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.Message;
 import io.flotilla.sim.run.FaultyTransport;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.LocalInput;
 import io.flotilla.model.Membership;
-import io.flotilla.model.Message.Heartbeat;
-import io.flotilla.model.Message.PreVoteResponse;
-import io.flotilla.model.Message.Replicate;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message.Heartbeat;
+import io.flotilla.model.internal.Message.PreVoteResponse;
+import io.flotilla.model.internal.Message.Replicate;
 import io.flotilla.schedules.DurableImage;
 import io.flotilla.schedules.ProtocolNode;
 import java.util.List;
@@ -144,7 +144,7 @@ class BadInputTest {
                 io.flotilla.schedules.Checks.NONE);
         node.step(new LocalInput.Campaign());
         node.sync();
-        node.step(new io.flotilla.model.Message.VoteResponse(GROUP, UID, 3, 1, 1, true));
+        node.step(new io.flotilla.model.internal.Message.VoteResponse(GROUP, UID, 3, 1, 1, true));
         assertThat(node.raft().role()).isEqualTo(RoleKind.LEADER);
         node.sync();
         node.step(Solo.ack(3, 1, 1));
@@ -166,9 +166,9 @@ class BadInputTest {
                 io.flotilla.schedules.Checks.NONE);
         node.step(new LocalInput.Campaign());
         node.sync();
-        node.step(new io.flotilla.model.Message.VoteResponse(GROUP, UID, 2, 1, 1, true));
+        node.step(new io.flotilla.model.internal.Message.VoteResponse(GROUP, UID, 2, 1, 1, true));
         assertThat(node.raft().role()).isEqualTo(RoleKind.CANDIDATE);
-        node.step(new io.flotilla.model.Message.VoteResponse(GROUP, UID, 4, 1, 1, true));
+        node.step(new io.flotilla.model.internal.Message.VoteResponse(GROUP, UID, 4, 1, 1, true));
         assertThat(node.raft().role()).isEqualTo(RoleKind.LEADER);
         node.sync();
         node.step(Solo.ack(2, 1, 1));

@@ -5,11 +5,11 @@ import static io.flotilla.raft.Solo.UID;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.EntryBlockBuilder;
-import io.flotilla.model.EntryKind;
-import io.flotilla.model.LocalInput;
 import io.flotilla.model.LogWrite;
-import io.flotilla.model.Message.Replicate;
+import io.flotilla.model.internal.EntryBlockBuilder;
+import io.flotilla.model.internal.EntryKind;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message.Replicate;
 import io.flotilla.schedules.ProtocolNode;
 import java.util.ArrayList;
 import java.util.List;

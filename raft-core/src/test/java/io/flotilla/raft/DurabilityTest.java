@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.flotilla.model.HardState;
-import io.flotilla.model.LocalInput;
-import io.flotilla.model.Message.HeartbeatResponse;
-import io.flotilla.model.Message.ReplicateAck;
-import io.flotilla.model.Message.ReplicateReject;
-import io.flotilla.model.Message.VoteResponse;
-import io.flotilla.model.Update;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message.HeartbeatResponse;
+import io.flotilla.model.internal.Message.ReplicateAck;
+import io.flotilla.model.internal.Message.ReplicateReject;
+import io.flotilla.model.internal.Message.VoteResponse;
+import io.flotilla.model.internal.Update;
 import io.flotilla.schedules.DurableImage;
 import io.flotilla.schedules.ProtocolNode;
 import org.junit.jupiter.api.Test;

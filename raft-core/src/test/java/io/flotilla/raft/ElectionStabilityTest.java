@@ -5,8 +5,8 @@ import static io.flotilla.raft.Solo.UID;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.HardState;
-import io.flotilla.model.LocalInput;
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message;
 import io.flotilla.schedules.Checks;
 import io.flotilla.schedules.DurableImage;
 import io.flotilla.schedules.ProtocolCluster;

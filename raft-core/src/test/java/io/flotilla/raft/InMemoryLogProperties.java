@@ -3,8 +3,8 @@ package io.flotilla.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.EntryBlockBuilder;
-import io.flotilla.model.EntryKind;
+import io.flotilla.model.internal.EntryBlockBuilder;
+import io.flotilla.model.internal.EntryKind;
 import io.flotilla.testkit.SeededRandom;
 import java.util.ArrayList;
 import java.util.List;

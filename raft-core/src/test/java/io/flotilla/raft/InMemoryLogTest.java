@@ -4,8 +4,8 @@ import static io.flotilla.raft.Solo.UID;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.EntryBlockBuilder;
-import io.flotilla.model.EntryKind;
+import io.flotilla.model.internal.EntryBlockBuilder;
+import io.flotilla.model.internal.EntryKind;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

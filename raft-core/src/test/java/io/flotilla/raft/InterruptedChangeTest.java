@@ -2,9 +2,9 @@ package io.flotilla.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.model.LocalInput;
 import io.flotilla.model.Membership;
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message;
 import io.flotilla.schedules.ProtocolCluster;
 import io.flotilla.schedules.ProtocolNode;
 import java.util.Arrays;

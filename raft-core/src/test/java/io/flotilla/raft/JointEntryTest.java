@@ -4,7 +4,7 @@ import static io.flotilla.schedules.ProtocolCluster.stores;
 import static io.flotilla.schedules.ProtocolCluster.voters;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.model.LocalInput;
+import io.flotilla.model.internal.LocalInput;
 import io.flotilla.schedules.ProtocolNode;
 import org.junit.jupiter.api.Test;
 

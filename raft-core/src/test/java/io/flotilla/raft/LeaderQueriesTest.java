@@ -5,11 +5,11 @@ import static io.flotilla.raft.Solo.UID;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.HardState;
-import io.flotilla.model.LocalInput;
-import io.flotilla.model.Message.MatchedByAll;
-import io.flotilla.model.Message.ReadIndexRequest;
-import io.flotilla.model.Message.ReadIndexResponse;
-import io.flotilla.model.Message.VoteResponse;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message.MatchedByAll;
+import io.flotilla.model.internal.Message.ReadIndexRequest;
+import io.flotilla.model.internal.Message.ReadIndexResponse;
+import io.flotilla.model.internal.Message.VoteResponse;
 import io.flotilla.schedules.ProtocolNode;
 import io.flotilla.testkit.SeededRandom;
 import org.junit.jupiter.api.Test;

@@ -3,8 +3,8 @@ package io.flotilla.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.GroupFeatures;
-import io.flotilla.model.LocalInput;
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message;
 import io.flotilla.schedules.ProtocolNode;
 import org.junit.jupiter.api.Test;
 

@@ -4,11 +4,11 @@ import static io.flotilla.raft.Solo.GROUP;
 import static io.flotilla.raft.Solo.UID;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.model.LocalInput;
-import io.flotilla.model.Message.Heartbeat;
-import io.flotilla.model.Message.ReadIndexRequest;
-import io.flotilla.model.Message.ReadIndexResponse;
-import io.flotilla.model.Update.ReadReady;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message.Heartbeat;
+import io.flotilla.model.internal.Message.ReadIndexRequest;
+import io.flotilla.model.internal.Message.ReadIndexResponse;
+import io.flotilla.model.internal.Update.ReadReady;
 import io.flotilla.schedules.ProtocolNode;
 import org.junit.jupiter.api.Test;
 

@@ -7,13 +7,13 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.HardState;
-import io.flotilla.model.LocalInput;
-import io.flotilla.model.Message;
-import io.flotilla.model.Message.Heartbeat;
-import io.flotilla.model.Message.Replicate;
-import io.flotilla.model.Message.ReplicateAck;
-import io.flotilla.model.Message.ReplicateReject;
-import io.flotilla.model.Message.SnapshotOffer;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message;
+import io.flotilla.model.internal.Message.Heartbeat;
+import io.flotilla.model.internal.Message.Replicate;
+import io.flotilla.model.internal.Message.ReplicateAck;
+import io.flotilla.model.internal.Message.ReplicateReject;
+import io.flotilla.model.internal.Message.SnapshotOffer;
 import io.flotilla.schedules.DurableImage;
 import io.flotilla.schedules.ProtocolCluster;
 import io.flotilla.schedules.ProtocolNode;
@@ -101,9 +101,9 @@ class LogReplicationTest {
     }
 
     private static EntryBlock blockOf(long firstIndex, int count, long term) {
-        io.flotilla.model.EntryBlockBuilder builder = new io.flotilla.model.EntryBlockBuilder();
+        io.flotilla.model.internal.EntryBlockBuilder builder = new io.flotilla.model.internal.EntryBlockBuilder();
         for (int i = 0; i < count; i++) {
-            builder.add(io.flotilla.model.EntryKind.COMMAND, new byte[] {(byte) (firstIndex + i)});
+            builder.add(io.flotilla.model.internal.EntryKind.COMMAND, new byte[] {(byte) (firstIndex + i)});
         }
         return builder.build(firstIndex, term, UID);
     }

@@ -7,12 +7,12 @@ import static io.flotilla.schedules.ProtocolCluster.voters;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.GroupFeatures;
-import io.flotilla.model.KnownStores;
-import io.flotilla.model.LocalInput;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
-import io.flotilla.model.Message;
-import io.flotilla.model.Update;
+import io.flotilla.model.internal.KnownStores;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message;
+import io.flotilla.model.internal.Update;
 import io.flotilla.schedules.Checks;
 import io.flotilla.schedules.ProtocolCluster;
 import io.flotilla.schedules.ProtocolNode;

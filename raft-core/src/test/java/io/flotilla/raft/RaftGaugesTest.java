@@ -4,9 +4,9 @@ import static io.flotilla.raft.Solo.GROUP;
 import static io.flotilla.raft.Solo.UID;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.model.LocalInput;
-import io.flotilla.model.Message.ReadIndexResponse;
-import io.flotilla.model.Message.ReplicateAck;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message.ReadIndexResponse;
+import io.flotilla.model.internal.Message.ReplicateAck;
 import io.flotilla.schedules.ProtocolCluster;
 import io.flotilla.schedules.ProtocolNode;
 import java.util.ArrayList;

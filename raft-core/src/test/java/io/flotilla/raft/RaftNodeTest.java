@@ -2,7 +2,7 @@ package io.flotilla.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.model.LocalInput;
+import io.flotilla.model.internal.LocalInput;
 import io.flotilla.schedules.Checks;
 import io.flotilla.schedules.ProtocolCluster;
 import io.flotilla.schedules.ProtocolNode;

@@ -3,9 +3,9 @@ package io.flotilla.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.LocalInput;
-import io.flotilla.model.Message.Replicate;
-import io.flotilla.model.Update;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message.Replicate;
+import io.flotilla.model.internal.Update;
 import io.flotilla.schedules.DurableImage;
 import io.flotilla.schedules.ProtocolCluster;
 import io.flotilla.schedules.ProtocolNode;

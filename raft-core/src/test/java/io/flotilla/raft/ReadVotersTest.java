@@ -2,9 +2,9 @@ package io.flotilla.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.model.LocalInput;
-import io.flotilla.model.Message.Heartbeat;
-import io.flotilla.model.Update.ReadReady;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message.Heartbeat;
+import io.flotilla.model.internal.Update.ReadReady;
 import io.flotilla.schedules.ProtocolNode;
 import org.junit.jupiter.api.Test;
 

@@ -4,14 +4,14 @@ import static io.flotilla.schedules.ProtocolCluster.stores;
 import static io.flotilla.schedules.ProtocolCluster.voters;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.model.KnownStores;
-import io.flotilla.model.LocalInput;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
-import io.flotilla.model.Update.ChangeRefused;
-import io.flotilla.model.Update.ChangeRefused.Reason;
+import io.flotilla.model.internal.KnownStores;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Update.ChangeRefused;
+import io.flotilla.model.internal.Update.ChangeRefused.Reason;
 import io.flotilla.schedules.ProtocolCluster;
 import io.flotilla.schedules.ProtocolNode;
 import java.util.List;

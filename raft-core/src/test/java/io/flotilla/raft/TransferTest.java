@@ -5,9 +5,9 @@ import static io.flotilla.raft.Solo.TIMEOUT;
 import static io.flotilla.raft.Solo.UID;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.model.LocalInput;
-import io.flotilla.model.Message.TimeoutNow;
-import io.flotilla.model.Update.TransferEnded;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message.TimeoutNow;
+import io.flotilla.model.internal.Update.TransferEnded;
 import io.flotilla.schedules.ProtocolNode;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -151,7 +151,7 @@ class TransferTest {
         target.step(Solo.heartbeat(2, 1, 0));
         target.step(new TimeoutNow(GROUP, UID, 2, 1, 1));
         target.sync();
-        assertThat(Solo.sent(target, io.flotilla.model.Message.RequestVote.class))
+        assertThat(Solo.sent(target, io.flotilla.model.internal.Message.RequestVote.class))
                 .hasSize(2)
                 .allMatch(request -> request.transfer() && request.term() == 2);
     }

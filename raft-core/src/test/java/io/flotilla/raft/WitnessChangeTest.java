@@ -6,12 +6,12 @@ import static io.flotilla.schedules.ProtocolCluster.stores;
 import static io.flotilla.schedules.ProtocolCluster.voters;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.model.EntryKind;
 import io.flotilla.model.GroupFeatures;
-import io.flotilla.model.LocalInput;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.EntryKind;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message;
 import io.flotilla.schedules.Checks;
 import io.flotilla.schedules.DurableImage;
 import io.flotilla.schedules.ProtocolCluster;

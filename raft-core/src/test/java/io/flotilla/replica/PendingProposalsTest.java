@@ -3,7 +3,7 @@ package io.flotilla.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.Routing;
-import io.flotilla.model.EntryKind;
+import io.flotilla.model.internal.EntryKind;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ProposalBatch;
 import java.util.ArrayList;

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.model.HardState;
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.Message;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.replica.AppliedLog.Unit;
 import io.flotilla.replica.RetainedLog.Reason;

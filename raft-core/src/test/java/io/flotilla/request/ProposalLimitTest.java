@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.HostMetrics;
 import io.flotilla.config.EngineConfig;
-import io.flotilla.model.MemoryBudget;
+import io.flotilla.model.internal.MemoryBudget;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 

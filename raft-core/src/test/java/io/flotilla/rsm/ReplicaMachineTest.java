@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.EntryBlockBuilder;
-import io.flotilla.model.EntryKind;
+import io.flotilla.model.internal.EntryBlockBuilder;
+import io.flotilla.model.internal.EntryKind;
 import io.flotilla.statemachine.CommandBatch;
 import io.flotilla.statemachine.Result;
 import io.flotilla.statemachine.StateMachineFactory;

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.flotilla.ProposalResult;
 import io.flotilla.codec.SessionEntry;
-import io.flotilla.model.MemoryBudget;
+import io.flotilla.model.internal.MemoryBudget;
 import io.flotilla.rsm.SessionTable.Verdict;
 import org.junit.jupiter.api.Test;
 

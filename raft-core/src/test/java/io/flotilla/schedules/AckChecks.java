@@ -1,10 +1,10 @@
 package io.flotilla.schedules;
 
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.Message;
-import io.flotilla.model.Message.Replicate;
-import io.flotilla.model.Message.ReplicateAck;
-import io.flotilla.model.Update;
+import io.flotilla.model.internal.Message;
+import io.flotilla.model.internal.Message.Replicate;
+import io.flotilla.model.internal.Message.ReplicateAck;
+import io.flotilla.model.internal.Update;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

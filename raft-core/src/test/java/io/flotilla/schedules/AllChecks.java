@@ -3,8 +3,8 @@ package io.flotilla.schedules;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.Membership;
-import io.flotilla.model.Message;
-import io.flotilla.model.Update;
+import io.flotilla.model.internal.Message;
+import io.flotilla.model.internal.Update;
 import java.util.List;
 
 /** Several checks as one, asked in order. */

@@ -1,9 +1,9 @@
 package io.flotilla.schedules;
 
-import io.flotilla.model.EntryBlockBuilder;
-import io.flotilla.model.EntryKind;
-import io.flotilla.model.LocalInput;
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.EntryBlockBuilder;
+import io.flotilla.model.internal.EntryKind;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message;
 import io.flotilla.raft.ProtocolError;
 import io.flotilla.raft.RaftConfig;
 import io.flotilla.raft.RoleKind;

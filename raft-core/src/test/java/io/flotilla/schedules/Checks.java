@@ -3,8 +3,8 @@ package io.flotilla.schedules;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.Membership;
-import io.flotilla.model.Message;
-import io.flotilla.model.Update;
+import io.flotilla.model.internal.Message;
+import io.flotilla.model.internal.Update;
 import java.util.List;
 
 /** Observes each action of a {@link ProtocolNode} as it happens. Throws {@link AssertionError} on a violation. */
@@ -12,7 +12,7 @@ public interface Checks {
     /** Checks nothing. */
     Checks NONE = new Checks() {};
 
-    /** A {@link Message} or a {@link io.flotilla.model.LocalInput} is about to be taken. */
+    /** A {@link Message} or a {@link io.flotilla.model.internal.LocalInput} is about to be taken. */
     default void onInput(ProtocolNode node, Object input) {}
 
     /**

@@ -4,10 +4,10 @@ import static io.flotilla.schedules.Guarantee.ELECTION_SAFETY;
 import static io.flotilla.schedules.Guarantee.LEADER_COMPLETENESS;
 
 import io.flotilla.model.HardState;
-import io.flotilla.model.Message;
-import io.flotilla.model.Message.RequestVote;
-import io.flotilla.model.Message.VoteResponse;
-import io.flotilla.model.Update;
+import io.flotilla.model.internal.Message;
+import io.flotilla.model.internal.Message.RequestVote;
+import io.flotilla.model.internal.Message.VoteResponse;
+import io.flotilla.model.internal.Update;
 import io.flotilla.raft.RoleKind;
 import java.util.HashMap;
 import java.util.HashSet;

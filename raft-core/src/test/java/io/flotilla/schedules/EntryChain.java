@@ -2,9 +2,9 @@ package io.flotilla.schedules;
 
 import io.flotilla.codec.MembershipCodec;
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.EntryCursor;
-import io.flotilla.model.EntryKind;
 import io.flotilla.model.Membership;
+import io.flotilla.model.internal.EntryCursor;
+import io.flotilla.model.internal.EntryKind;
 import java.util.Arrays;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;

@@ -1,12 +1,12 @@
 package io.flotilla.schedules;
 
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.EntryBlockBuilder;
-import io.flotilla.model.EntryKind;
 import io.flotilla.model.HardState;
-import io.flotilla.model.Message;
-import io.flotilla.model.Message.Heartbeat;
-import io.flotilla.model.Message.Replicate;
+import io.flotilla.model.internal.EntryBlockBuilder;
+import io.flotilla.model.internal.EntryKind;
+import io.flotilla.model.internal.Message;
+import io.flotilla.model.internal.Message.Heartbeat;
+import io.flotilla.model.internal.Message.Replicate;
 import io.flotilla.raft.ProtocolError;
 import io.flotilla.raft.RaftConfig;
 import io.flotilla.testkit.SeededRandom;

@@ -1,12 +1,12 @@
 package io.flotilla.schedules;
 
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.LocalInput;
-import io.flotilla.model.Message;
-import io.flotilla.model.Message.Replicate;
-import io.flotilla.model.Message.ReplicateAck;
-import io.flotilla.model.Message.ReplicateReject;
-import io.flotilla.model.Update;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message;
+import io.flotilla.model.internal.Message.Replicate;
+import io.flotilla.model.internal.Message.ReplicateAck;
+import io.flotilla.model.internal.Message.ReplicateReject;
+import io.flotilla.model.internal.Update;
 import io.flotilla.raft.RoleKind;
 import java.util.ArrayDeque;
 import java.util.HashMap;

@@ -1,8 +1,8 @@
 package io.flotilla.schedules;
 
-import io.flotilla.model.Message;
-import io.flotilla.model.Message.ReplicateAck;
-import io.flotilla.model.Message.TimeoutNow;
+import io.flotilla.model.internal.Message;
+import io.flotilla.model.internal.Message.ReplicateAck;
+import io.flotilla.model.internal.Message.TimeoutNow;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.testkit.SeededRandom;
 import java.lang.reflect.RecordComponent;

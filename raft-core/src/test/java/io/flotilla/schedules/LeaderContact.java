@@ -1,8 +1,8 @@
 package io.flotilla.schedules;
 
-import io.flotilla.model.Message;
-import io.flotilla.model.Message.Heartbeat;
-import io.flotilla.model.Message.Replicate;
+import io.flotilla.model.internal.Message;
+import io.flotilla.model.internal.Message.Heartbeat;
+import io.flotilla.model.internal.Message.Replicate;
 import io.flotilla.raft.RoleKind;
 import java.util.HashMap;
 import java.util.Map;

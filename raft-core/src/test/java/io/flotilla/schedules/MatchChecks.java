@@ -2,7 +2,7 @@ package io.flotilla.schedules;
 
 import static io.flotilla.schedules.Guarantee.LEADER_COMPLETENESS;
 
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.Message;
 import io.flotilla.raft.RoleKind;
 import java.util.HashMap;
 import java.util.Map;

@@ -3,11 +3,11 @@ package io.flotilla.schedules;
 import static io.flotilla.schedules.Guarantee.LEADER_COMPLETENESS;
 
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.EntryKind;
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.Membership;
-import io.flotilla.model.Message;
-import io.flotilla.model.Update;
+import io.flotilla.model.internal.EntryKind;
+import io.flotilla.model.internal.Message;
+import io.flotilla.model.internal.Update;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.Set;

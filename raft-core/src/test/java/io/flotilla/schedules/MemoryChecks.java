@@ -1,6 +1,6 @@
 package io.flotilla.schedules;
 
-import io.flotilla.model.Update;
+import io.flotilla.model.internal.Update;
 import java.util.HashMap;
 import java.util.Map;
 

@@ -1,6 +1,6 @@
 package io.flotilla.schedules;
 
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.Message;
 import io.flotilla.testkit.SeededRandom;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,14 +1,14 @@
 package io.flotilla.schedules;
 
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.EntryBlockBuilder;
-import io.flotilla.model.EntryKind;
-import io.flotilla.model.KnownStores;
-import io.flotilla.model.LocalInput;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
-import io.flotilla.model.Message;
 import io.flotilla.model.ReplicaKey;
+import io.flotilla.model.internal.EntryBlockBuilder;
+import io.flotilla.model.internal.EntryKind;
+import io.flotilla.model.internal.KnownStores;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message;
 import io.flotilla.raft.RaftConfig;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.testkit.SeededRandom;

@@ -1,7 +1,7 @@
 package io.flotilla.schedules;
 
 import io.flotilla.model.Membership;
-import io.flotilla.model.Update;
+import io.flotilla.model.internal.Update;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.Map;

@@ -1,12 +1,12 @@
 package io.flotilla.schedules;
 
-import io.flotilla.model.LocalInput;
-import io.flotilla.model.Message;
-import io.flotilla.model.Message.Heartbeat;
-import io.flotilla.model.Message.HeartbeatResponse;
-import io.flotilla.model.Message.ReadIndexRequest;
-import io.flotilla.model.Message.ReadIndexResponse;
-import io.flotilla.model.Update;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message;
+import io.flotilla.model.internal.Message.Heartbeat;
+import io.flotilla.model.internal.Message.HeartbeatResponse;
+import io.flotilla.model.internal.Message.ReadIndexRequest;
+import io.flotilla.model.internal.Message.ReadIndexResponse;
+import io.flotilla.model.internal.Update;
 import io.flotilla.raft.RoleKind;
 import java.util.HashMap;
 import java.util.Map;

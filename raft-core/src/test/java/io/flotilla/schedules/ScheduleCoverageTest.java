@@ -2,8 +2,8 @@ package io.flotilla.schedules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.model.LocalInput;
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.HashSet;

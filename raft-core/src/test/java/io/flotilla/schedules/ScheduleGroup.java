@@ -5,7 +5,7 @@ import static io.flotilla.schedules.Schedule.MAX_REPLICAS;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.Message;
 import io.flotilla.raft.RaftConfig;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.schedules.Schedule.Setting;

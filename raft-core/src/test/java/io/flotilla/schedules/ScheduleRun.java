@@ -3,12 +3,12 @@ package io.flotilla.schedules;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
-import io.flotilla.model.EntryBlockBuilder;
-import io.flotilla.model.EntryKind;
 import io.flotilla.model.GroupFeatures;
-import io.flotilla.model.KnownStores;
-import io.flotilla.model.LocalInput;
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.EntryBlockBuilder;
+import io.flotilla.model.internal.EntryKind;
+import io.flotilla.model.internal.KnownStores;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.raft.Support;

@@ -3,7 +3,7 @@ package io.flotilla.schedules;
 import static java.util.Objects.requireNonNull;
 
 import io.flotilla.model.MembershipEntry;
-import io.flotilla.model.Message.SnapshotOffer;
+import io.flotilla.model.internal.Message.SnapshotOffer;
 import io.flotilla.raft.RaftNode;
 import java.util.ArrayList;
 import java.util.HashMap;

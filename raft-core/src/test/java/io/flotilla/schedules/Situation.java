@@ -2,8 +2,8 @@ package io.flotilla.schedules;
 
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.Membership;
-import io.flotilla.model.Message;
-import io.flotilla.model.Update;
+import io.flotilla.model.internal.Message;
+import io.flotilla.model.internal.Update;
 import io.flotilla.raft.RoleKind;
 import java.util.Set;
 

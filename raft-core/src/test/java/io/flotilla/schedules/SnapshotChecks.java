@@ -4,7 +4,7 @@ import static io.flotilla.schedules.Guarantee.LOG_MATCHING;
 
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.Membership;
-import io.flotilla.model.Message.SnapshotOffer;
+import io.flotilla.model.internal.Message.SnapshotOffer;
 
 /**
  * The rules of snapshots (thesis §5.1). A snapshot describes a committed prefix, and only applied entries are

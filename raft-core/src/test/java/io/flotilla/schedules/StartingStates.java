@@ -14,7 +14,7 @@ import static io.flotilla.schedules.Action.Kind.SET_LEASE;
 import static io.flotilla.schedules.Action.Kind.SYNC;
 import static io.flotilla.schedules.Schedule.MAX_REPLICAS;
 
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.Message;
 import io.flotilla.schedules.Action.Kind;
 import java.util.ArrayDeque;
 import java.util.function.BooleanSupplier;

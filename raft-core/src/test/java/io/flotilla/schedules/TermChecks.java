@@ -1,9 +1,9 @@
 package io.flotilla.schedules;
 
-import io.flotilla.model.Message;
-import io.flotilla.model.Message.Heartbeat;
-import io.flotilla.model.Message.HeartbeatResponse;
-import io.flotilla.model.Message.Replicate;
+import io.flotilla.model.internal.Message;
+import io.flotilla.model.internal.Message.Heartbeat;
+import io.flotilla.model.internal.Message.HeartbeatResponse;
+import io.flotilla.model.internal.Message.Replicate;
 
 /**
  * A leader of an earlier term is sent the later term as soon as that term is durable. Otherwise a member between the

@@ -1,11 +1,11 @@
 package io.flotilla.schedules;
 
 import io.flotilla.model.HardState;
-import io.flotilla.model.LocalInput;
-import io.flotilla.model.Message;
-import io.flotilla.model.Message.Heartbeat;
-import io.flotilla.model.Message.Replicate;
-import io.flotilla.model.Message.RequestVote;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message;
+import io.flotilla.model.internal.Message.Heartbeat;
+import io.flotilla.model.internal.Message.Replicate;
+import io.flotilla.model.internal.Message.RequestVote;
 import io.flotilla.raft.RoleKind;
 import java.util.HashMap;
 import java.util.Map;

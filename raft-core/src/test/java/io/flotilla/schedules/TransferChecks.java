@@ -1,9 +1,9 @@
 package io.flotilla.schedules;
 
-import io.flotilla.model.LocalInput;
-import io.flotilla.model.Message;
-import io.flotilla.model.Message.TimeoutNow;
-import io.flotilla.model.Update;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message;
+import io.flotilla.model.internal.Message.TimeoutNow;
+import io.flotilla.model.internal.Update;
 import io.flotilla.raft.RoleKind;
 import java.util.HashMap;
 import java.util.Map;

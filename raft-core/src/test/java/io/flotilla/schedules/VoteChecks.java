@@ -1,14 +1,14 @@
 package io.flotilla.schedules;
 
 import io.flotilla.model.HardState;
-import io.flotilla.model.LocalInput;
 import io.flotilla.model.LogWrite;
-import io.flotilla.model.Message;
-import io.flotilla.model.Message.PreVote;
-import io.flotilla.model.Message.PreVoteResponse;
-import io.flotilla.model.Message.RequestVote;
-import io.flotilla.model.Message.VoteResponse;
-import io.flotilla.model.Update;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message;
+import io.flotilla.model.internal.Message.PreVote;
+import io.flotilla.model.internal.Message.PreVoteResponse;
+import io.flotilla.model.internal.Message.RequestVote;
+import io.flotilla.model.internal.Message.VoteResponse;
+import io.flotilla.model.internal.Update;
 import io.flotilla.raft.RoleKind;
 import java.util.HashMap;
 import java.util.Iterator;

@@ -2,8 +2,8 @@ package io.flotilla.schedules;
 
 import io.flotilla.model.CorruptBlockException;
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.Message;
-import io.flotilla.model.Message.Replicate;
+import io.flotilla.model.internal.Message;
+import io.flotilla.model.internal.Message.Replicate;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.EntryBlockBuilder;
-import io.flotilla.model.EntryKind;
 import io.flotilla.model.HardState;
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.ReplicaKey;
+import io.flotilla.model.internal.EntryBlockBuilder;
+import io.flotilla.model.internal.EntryKind;
 import io.flotilla.sim.check.GroupFacts;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.sim.check.ReplicaFacts;

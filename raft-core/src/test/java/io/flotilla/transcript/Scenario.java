@@ -4,13 +4,13 @@ import static java.util.Objects.requireNonNull;
 
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.HardState;
-import io.flotilla.model.LocalInput;
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
-import io.flotilla.model.Message;
-import io.flotilla.model.Message.Replicate;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message;
+import io.flotilla.model.internal.Message.Replicate;
 import io.flotilla.raft.ProtocolError;
 import io.flotilla.raft.RaftConfig;
 import io.flotilla.raft.RaftNode;

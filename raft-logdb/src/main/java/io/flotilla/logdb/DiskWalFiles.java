@@ -1,5 +1,7 @@
 package io.flotilla.logdb;
 
+import io.flotilla.logdb.internal.StoreDisk;
+import io.flotilla.logdb.internal.SystemErrors;
 import io.flotilla.logdb.wal.WalFiles;
 import io.flotilla.snapshot.DurableFiles;
 import java.io.EOFException;
@@ -143,7 +145,7 @@ final class DiskWalFiles implements WalFiles {
 
     private void writeZeros(Path unfinished) throws IOException {
         Set<StandardOpenOption> options = Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-        try (FileChannel made = FileChannel.open(unfinished, options, StoreDirectory.ownerOnly("rw-------"))) {
+        try (FileChannel made = FileChannel.open(unfinished, options, StoreDisk.ownerOnly("rw-------"))) {
             ByteBuffer zeros = ByteBuffer.allocateDirect(Math.min(STEP_BYTES, fileBytes));
             for (long at = 0; at < fileBytes; ) {
                 zeros.clear().limit((int) Math.min(zeros.capacity(), fileBytes - at));

@@ -1,5 +1,6 @@
 package io.flotilla.logdb;
 
+import io.flotilla.logdb.internal.DiskRoom;
 import io.flotilla.logdb.store.OrderedStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;

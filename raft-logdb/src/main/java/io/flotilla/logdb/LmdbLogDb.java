@@ -1,5 +1,6 @@
 package io.flotilla.logdb;
 
+import io.flotilla.logdb.internal.LmdbCompaction;
 import io.flotilla.logdb.journal.Compactor;
 import io.flotilla.logdb.journal.JournalLogDb;
 import io.flotilla.logdb.store.OrderedStore;

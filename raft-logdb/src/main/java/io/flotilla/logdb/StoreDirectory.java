@@ -1,16 +1,17 @@
 package io.flotilla.logdb;
 
+import io.flotilla.logdb.internal.NewEnvironment;
+import io.flotilla.logdb.internal.ReaderSlots;
+import io.flotilla.logdb.internal.SlotsInMemory;
+import io.flotilla.logdb.internal.StoreDisk;
 import io.flotilla.logdb.store.StoreHeader;
 import io.flotilla.spi.LockFile;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.LogDbException.Reason;
 import java.io.IOException;
-import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -45,7 +46,7 @@ final class StoreDirectory {
             if (Files.exists(path) && !Files.isDirectory(path)) {
                 throw new LogDbException(Reason.UNUSABLE, path + " is not a directory: choose another path");
             }
-            Files.createDirectories(path, ownerOnly("rwx------"));
+            Files.createDirectories(path, StoreDisk.ownerOnly("rwx------"));
             if (!Files.isWritable(path)) {
                 throw new LogDbException(Reason.UNUSABLE, path + " is not writable for this user");
             }
@@ -106,20 +107,11 @@ final class StoreDirectory {
     }
 
     private static StoreDirectory lock(Path path) throws LogDbException, IOException {
-        LockFile lock = LockFile.tryLock(path.resolve(LOCK), ownerOnly("rw-------"));
+        LockFile lock = LockFile.tryLock(path.resolve(LOCK), StoreDisk.ownerOnly("rw-------"));
         if (lock == null) {
             throw new LogDbException(
                     Reason.UNUSABLE, path + " is in use by this or another process: stop the host that uses it first");
         }
         return new StoreDirectory(path, lock);
-    }
-
-    static FileAttribute<?>[] ownerOnly(String permissions) {
-        boolean posix = FileSystems.getDefault().supportedFileAttributeViews().contains("posix");
-        return posix
-                ? new FileAttribute<?>[] {
-                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions))
-                }
-                : new FileAttribute<?>[0];
     }
 }

@@ -6,6 +6,7 @@ import static io.flotilla.testkit.Logs.large;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.logdb.internal.StoreDisk;
 import io.flotilla.logdb.store.JournalLayout;
 import io.flotilla.logdb.store.StoreHeader;
 import io.flotilla.model.ReplicaKey;

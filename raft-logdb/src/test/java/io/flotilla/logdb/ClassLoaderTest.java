@@ -2,6 +2,7 @@ package io.flotilla.logdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.logdb.internal.NewEnvironment;
 import io.flotilla.spi.LogDbException;
 import java.io.File;
 import java.io.IOException;

@@ -22,7 +22,7 @@ class LayersTest {
                 .consideringOnlyDependenciesInLayers()
                 .ensureAllClassesAreContainedInArchitecture()
                 .layer("lmdb")
-                .definedBy(ROOT)
+                .definedBy(ROOT, ROOT + ".internal")
                 .layer("journal")
                 .definedBy(ROOT + ".journal")
                 .layer("wal")
@@ -42,7 +42,7 @@ class LayersTest {
     void onlyTheRootPackageUsesLmdbAndFiles() {
         noClasses()
                 .that()
-                .resideOutsideOfPackage(ROOT)
+                .resideOutsideOfPackages(ROOT, ROOT + ".internal")
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("org.lmdbjava..", "jnr..", "java.nio.file..", "java.nio.channels..")

@@ -3,6 +3,7 @@ package io.flotilla.logdb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.logdb.internal.SlotsInMemory;
 import io.flotilla.logdb.workload.BatchSeries;
 import io.flotilla.logdb.workload.StoreText;
 import io.flotilla.spi.LogDb;

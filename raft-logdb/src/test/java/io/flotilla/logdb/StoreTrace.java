@@ -1,5 +1,6 @@
 package io.flotilla.logdb;
 
+import io.flotilla.logdb.internal.NewEnvironment;
 import io.flotilla.logdb.workload.BatchSeries;
 import java.io.BufferedReader;
 import java.io.IOException;

@@ -1,5 +1,7 @@
 package io.flotilla.transport;
 
+import io.flotilla.transport.internal.OwnCertificate;
+import io.flotilla.transport.internal.PeerCertificate;
 import java.net.Socket;
 import java.security.Principal;
 import java.security.PrivateKey;

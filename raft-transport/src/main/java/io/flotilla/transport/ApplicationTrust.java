@@ -1,5 +1,6 @@
 package io.flotilla.transport;
 
+import io.flotilla.transport.internal.OwnCertificate;
 import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;

@@ -5,6 +5,7 @@ import static io.flotilla.transport.Unwatched.unwatched;
 import io.flotilla.spi.BadFrameException;
 import io.flotilla.spi.ClientChannel;
 import io.flotilla.spi.FrameParts;
+import io.flotilla.transport.internal.ClientMemory;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;

@@ -1,6 +1,10 @@
 package io.flotilla.transport;
 
 import io.flotilla.spi.TransportException;
+import io.flotilla.transport.internal.CertificateFiles;
+import io.flotilla.transport.internal.OwnCertificate;
+import io.flotilla.transport.internal.PeerCertificate;
+import io.flotilla.transport.internal.TlsCredentials;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;

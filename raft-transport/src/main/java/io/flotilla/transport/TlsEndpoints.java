@@ -1,5 +1,7 @@
 package io.flotilla.transport;
 
+import io.flotilla.transport.internal.CertificateFiles;
+import io.flotilla.transport.internal.FullHandshakes;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
@@ -25,7 +27,6 @@ import org.jspecify.annotations.Nullable;
  * @param checksAddress whether a server's certificate must be valid for the dialled address
  */
 record TlsEndpoints(@Nullable SslContext server, SslContext client, String provider, boolean checksAddress) {
-    static final String PROTOCOL = "TLSv1.3";
 
     static TlsEndpoints of(CertificateFiles files) throws GeneralSecurityException, IOException {
         X509ExtendedTrustManager trust = files.trustManager();

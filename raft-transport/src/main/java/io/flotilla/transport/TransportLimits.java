@@ -1,5 +1,7 @@
 package io.flotilla.transport;
 
+import io.flotilla.transport.internal.DirectMemory;
+
 /**
  * Size limits and timeouts of a transport. Times are in milliseconds and at least 1.
  *

@@ -1,5 +1,5 @@
 /**
- * A {@link io.flotilla.spi.Transport} over Netty: connections, TLS, send queues and reconnection. Start at
+ * API: a {@link io.flotilla.spi.Transport} over Netty: connections, TLS, send queues and reconnection. Start at
  * {@link io.flotilla.transport.NettyTransport}. {@code WIRE.md} describes the protocol, which {@code io.flotilla.codec}
  * encodes.
  *

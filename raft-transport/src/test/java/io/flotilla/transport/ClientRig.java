@@ -8,6 +8,7 @@ import io.flotilla.spi.ClientChannel;
 import io.flotilla.spi.ClientTransport;
 import io.flotilla.spi.TransportException;
 import io.flotilla.testkit.RecordingListener;
+import io.flotilla.transport.internal.DirectMemory;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;

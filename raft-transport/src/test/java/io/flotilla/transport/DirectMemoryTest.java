@@ -10,6 +10,7 @@ import io.flotilla.spi.Transport.ConnectionInfo;
 import io.flotilla.spi.TransportException;
 import io.flotilla.testkit.RecordingListener;
 import io.flotilla.testkit.TestFrames;
+import io.flotilla.transport.internal.DirectMemory;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

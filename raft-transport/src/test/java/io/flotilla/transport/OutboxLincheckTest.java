@@ -1,6 +1,7 @@
 package io.flotilla.transport;
 
 import io.flotilla.spi.FrameParts;
+import io.flotilla.transport.internal.DirectMemory;
 import io.netty.buffer.AbstractByteBufAllocator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledHeapByteBuf;

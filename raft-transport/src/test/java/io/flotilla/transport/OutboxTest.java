@@ -3,6 +3,7 @@ package io.flotilla.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.spi.FrameParts;
+import io.flotilla.transport.internal.DirectMemory;
 import io.netty.buffer.AbstractByteBufAllocator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;

@@ -3,6 +3,7 @@ package io.flotilla.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.testkit.RecordingListener;
+import io.flotilla.transport.internal.DirectMemory;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;

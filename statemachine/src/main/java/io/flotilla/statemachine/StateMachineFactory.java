@@ -89,7 +89,12 @@ public final class StateMachineFactory {
         return kind;
     }
 
-    /** Creates a replica's state machine, wrapped for use by the engine. The caller must close it. */
+    /**
+     * Creates a replica's state machine, wrapped for use by the engine. The caller must close it.
+     *
+     * @hidden
+     */
+    @SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
     public ManagedStateMachine make(long groupId, long replicaId) throws Exception {
         return maker.make(groupId, replicaId);
     }

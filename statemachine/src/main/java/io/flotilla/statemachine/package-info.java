@@ -1,5 +1,5 @@
 /**
- * The state machine interfaces that an application implements. They do not depend on the Raft engine.
+ * API: the state machine interfaces that an application implements. They do not depend on the Raft engine.
  *
  * <p>{@link io.flotilla.statemachine.StateMachine} keeps its state in memory and needs no locking.
  * {@link io.flotilla.statemachine.ConcurrentStateMachine} also serves reads and snapshots during updates. Both restart

@@ -1,4 +1,4 @@
-/** The tool {@code flotilla}. Its commands and exit codes are stable; its classes are no API. */
+/** Internal: the tool {@code flotilla}. Its commands and exit codes are stable; its classes are no API. */
 @NullMarked
 package io.flotilla.cli;
 

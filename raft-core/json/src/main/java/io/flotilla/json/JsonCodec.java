@@ -1,16 +1,14 @@
 package io.flotilla.json;
 
 import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonFactoryBuilder;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonStreamContext;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.core.StreamWriteConstraints;
-import com.fasterxml.jackson.core.StreamWriteFeature;
-import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import io.flotilla.Codec;
+import io.flotilla.json.internal.Binding;
+import io.flotilla.json.internal.Refusal;
+import io.flotilla.json.internal.Rules;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -29,8 +27,6 @@ import org.jspecify.annotations.Nullable;
  * Decoded collections are unmodifiable, and sets and maps iterate in their sorted order.
  */
 public final class JsonCodec<T> implements Codec<T> {
-    private static final int MAX_BYTES = 1 << 30;
-
     /** The binding recurses, and no replica may run out of stack where another does not. */
     private static final int MAX_DEPTH = 200;
 
@@ -45,8 +41,15 @@ public final class JsonCodec<T> implements Codec<T> {
     private final boolean ignoresUnknownFields;
     private final JsonFactory factory;
 
-    JsonCodec(String type, Binding binding, Rules rules, boolean ignoresUnknownFields) {
-        this(type, binding, rules.isForEntities(), rules.bytes(), rules.depth(), ignoresUnknownFields);
+    /**
+     * For the factories of this module.
+     *
+     * @hidden
+     */
+    @SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
+    public static <T> JsonCodec<T> bound(String type, Binding binding, Rules rules, boolean ignoresUnknownFields) {
+        return new JsonCodec<>(
+                type, binding, rules.isForEntities(), rules.bytes(), rules.depth(), ignoresUnknownFields);
     }
 
     private JsonCodec(
@@ -62,7 +65,7 @@ public final class JsonCodec<T> implements Codec<T> {
         this.maxBytes = maxBytes;
         this.maxDepth = maxDepth;
         this.ignoresUnknownFields = ignoresUnknownFields;
-        this.factory = factory(maxDepth);
+        this.factory = Rules.factory(maxDepth);
     }
 
     /**
@@ -74,8 +77,8 @@ public final class JsonCodec<T> implements Codec<T> {
      * @throws IllegalArgumentException if a limit is out of range
      */
     public JsonCodec<T> withLimits(int bytes, int depth) {
-        if (bytes < 2 || bytes > MAX_BYTES || depth < 1 || depth > MAX_DEPTH) {
-            throw new IllegalArgumentException("the limits must be 2.." + MAX_BYTES + " bytes and 1.." + MAX_DEPTH
+        if (bytes < 2 || bytes > Rules.MAX_BYTES || depth < 1 || depth > MAX_DEPTH) {
+            throw new IllegalArgumentException("the limits must be 2.." + Rules.MAX_BYTES + " bytes and 1.." + MAX_DEPTH
                     + " levels, not " + bytes + " and " + depth);
         }
         return new JsonCodec<>(type, binding, skipsByteOrderMark, bytes, depth, ignoresUnknownFields);
@@ -182,29 +185,5 @@ public final class JsonCodec<T> implements Codec<T> {
         String at = place.isEmpty() ? "" : " at " + Refusal.excerpt(place, MAX_PLACE_CHARS);
         return new JsonCodecException(
                 "cannot " + action + " " + type + at + ": " + reason, place, isUnknownName, cause);
-    }
-
-    /** Fixes every option whose effect could differ between JDKs, versions of Jackson, or processes. */
-    static JsonFactory factory(int maxDepth) {
-        return new JsonFactoryBuilder()
-                // Jackson's symbol table fails after too many hash collisions, which would depend on earlier input.
-                .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
-                // Double.toString has changed in JDK 19.
-                .enable(StreamWriteFeature.USE_FAST_DOUBLE_WRITER)
-                .disable(StreamWriteFeature.AUTO_CLOSE_CONTENT)
-                // Escapes also preserve an unpaired surrogate.
-                .disable(JsonWriteFeature.COMBINE_UNICODE_SURROGATES_IN_UTF8)
-                .disable(JsonWriteFeature.ESCAPE_FORWARD_SLASHES)
-                .enable(JsonWriteFeature.WRITE_HEX_UPPER_CASE)
-                .streamReadConstraints(StreamReadConstraints.builder()
-                        .maxNestingDepth(maxDepth)
-                        .maxNameLength(MAX_BYTES)
-                        .maxStringLength(MAX_BYTES)
-                        .maxNumberLength(MAX_BYTES)
-                        .build())
-                .streamWriteConstraints(StreamWriteConstraints.builder()
-                        .maxNestingDepth(maxDepth)
-                        .build())
-                .build();
     }
 }

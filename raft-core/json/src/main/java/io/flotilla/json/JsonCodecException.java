@@ -9,8 +9,13 @@ import org.jspecify.annotations.Nullable;
 public final class JsonCodecException extends IllegalArgumentException {
     private final String place;
 
-    /** See {@link Refusal#unknown}. */
-    final boolean isUnknownName;
+    /**
+     * See {@code Refusal.unknown}.
+     *
+     * @hidden
+     */
+    @SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
+    public final boolean isUnknownName;
 
     JsonCodecException(String message, String place, boolean isUnknownName, @Nullable Throwable cause) {
         super(message, cause);

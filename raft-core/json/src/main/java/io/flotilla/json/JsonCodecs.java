@@ -1,6 +1,8 @@
 package io.flotilla.json;
 
 import io.flotilla.GroupCodec;
+import io.flotilla.json.internal.Bindings;
+import io.flotilla.json.internal.Rules;
 
 /**
  * Creates the codecs of commands, queries, answers, rows, events and messages from their records.
@@ -64,6 +66,6 @@ public final class JsonCodecs {
     }
 
     private static <T> JsonCodec<T> create(Class<T> type, Rules rules) {
-        return new JsonCodec<>(type.getSimpleName(), Bindings.of(type, rules), rules, false);
+        return JsonCodec.bound(type.getSimpleName(), Bindings.of(type, rules), rules, false);
     }
 }

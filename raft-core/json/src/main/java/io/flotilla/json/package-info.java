@@ -1,4 +1,4 @@
-/** Encodes records as JSON, with equal bytes on every replica; see {@link io.flotilla.json.JsonCodecs}. */
+/** API: encodes records as JSON, with equal bytes on every replica; see {@link io.flotilla.json.JsonCodecs}. */
 @NullMarked
 package io.flotilla.json;
 

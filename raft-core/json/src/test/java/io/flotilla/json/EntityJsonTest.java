@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.json.internal.EntityJson;
+import io.flotilla.json.internal.RowJson;
 import java.time.ZonedDateTime;
 import java.util.Currency;
 import java.util.List;

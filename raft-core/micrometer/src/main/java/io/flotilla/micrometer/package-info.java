@@ -1,4 +1,4 @@
-/** Publishes a host's metrics through Micrometer; see {@link io.flotilla.micrometer.FlotillaMetrics}. */
+/** API: publishes a host's metrics through Micrometer; see {@link io.flotilla.micrometer.FlotillaMetrics}. */
 @NullMarked
 package io.flotilla.micrometer;
 

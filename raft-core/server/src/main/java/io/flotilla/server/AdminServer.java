@@ -110,7 +110,7 @@ final class AdminServer {
         serveAsync(
                 AdminCall.FAILURES,
                 request -> CompletableFuture.completedFuture(
-                        new AdminCall.Failures(host.groups().commandFailures())));
+                        new AdminCall.Failures(host.hooks().commandFailures())));
         registerBackups();
     }
 
@@ -225,7 +225,7 @@ final class AdminServer {
     }
 
     private AdminCall.BackupPlan planBackup(List<String> tokens, Duration timeout) {
-        SortedMap<Long, GroupState> groups = Await.get(host.groups().listAll(timeout));
+        SortedMap<Long, GroupState> groups = Await.get(host.hooks().listAll(timeout));
         groups.remove(ReservedGroups.SERVERS);
         boolean hasNames = Await.get(host.groups().membership(Placement.METADATA_GROUP, timeout))
                 .membership()

@@ -4,8 +4,8 @@ import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.OpenSnapshot;
 import io.flotilla.Outcome;
-import io.flotilla.SnapshotCut;
 import io.flotilla.StateInfo;
+import io.flotilla.internal.SnapshotCut;
 import io.flotilla.statemachine.OpenFiles;
 import java.io.Closeable;
 import java.io.IOException;
@@ -136,7 +136,7 @@ final class Exports {
                 throw new FlotillaException.Busy("server " + server.id() + " already keeps " + MAX_CUTS + " cuts");
             }
             CompletableFuture<SnapshotCut> cut =
-                    start(name, check, () -> server.host().groups().cutSnapshot(groupId), cutters);
+                    start(name, check, () -> server.host().hooks().cutSnapshot(groupId), cutters);
             return add(name, new Export(cut, cut));
         }
     }

@@ -49,7 +49,7 @@ final class FirstGroups {
                 Await.get(new ServiceState(hasGroups ? 0 : count, false, record.backupId(), version, List.of())
                         .withCluster(record.clusterId())
                         .store(host, ASK));
-        SortedMap<Long, GroupState> existing = Await.get(host.groups().listAll(CREATE));
+        SortedMap<Long, GroupState> existing = Await.get(host.hooks().listAll(CREATE));
         inBatches(
                 LongStream.rangeClosed(1, state.firstGroups())
                         .filter(id -> existing.getOrDefault(id, GroupState.CREATING) == GroupState.CREATING),

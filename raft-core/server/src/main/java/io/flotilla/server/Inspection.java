@@ -6,6 +6,7 @@ import io.flotilla.GroupState;
 import io.flotilla.LogOutline;
 import io.flotilla.RepairPlan;
 import io.flotilla.StoppedHost;
+import io.flotilla.host.offline.PeerProbe;
 import io.flotilla.model.Member;
 import io.flotilla.model.Membership;
 import io.flotilla.placement.Placement;
@@ -253,7 +254,7 @@ public record Inspection(
                 .orElse(cluster);
         boolean listsGroups =
                 replicas.stream().anyMatch(each -> each.group == Placement.METADATA_GROUP && each.problem.isEmpty());
-        Map<Long, GroupState> registry = listsGroups ? host.registeredGroups() : null;
+        Map<Long, GroupState> registry = listsGroups ? host.parts().logs().registeredGroups() : null;
         List<Contents> contents = new ArrayList<>();
         if (record != null && record.contents() != null) {
             record.contents().forEach((group, text) -> contents.add(new Contents(group, text)));
@@ -264,12 +265,12 @@ public record Inspection(
                         cluster,
                         lastRanAs,
                         settings.id(),
-                        host.storeIncarnation(),
-                        host.isDisabled(),
+                        host.parts().records().storeIncarnation(),
+                        host.parts().records().isDisabled(),
                         replicas,
                         "",
                         record == null ? "" : Objects.requireNonNullElse(record.laterCluster(), ""),
-                        host.placedHosts(),
+                        List.copyOf(PeerProbe.placedHosts(host.parts().host()).keySet()),
                         idsOf(registry, state -> state != GroupState.DESTROYED),
                         idsOf(registry, state -> state == GroupState.DESTROYED),
                         contents)
@@ -337,7 +338,7 @@ public record Inspection(
         LogOutline outline = null;
         try {
             host.verify(log.groupId());
-            outline = host.outline(log.groupId());
+            outline = host.parts().logs().outline(log.groupId());
         } catch (FlotillaException.BadDirectory e) {
             problem = String.valueOf(e.getMessage());
         }
@@ -356,7 +357,7 @@ public record Inspection(
                 List.copyOf(members.all().values()),
                 problem,
                 log.replicaId(),
-                host.groupUid(log.groupId()),
+                host.parts().records().groupUid(log.groupId()),
                 log.history(),
                 quorums,
                 members.isWitness(log.replicaId()),
@@ -364,7 +365,7 @@ public record Inspection(
                 host.failure(log.groupId())
                         .map(reason -> "the replica has failed: " + reason)
                         .orElse(LocalRecovery.isAlone(log) ? "" : Objects.requireNonNullElse(log.obstacle(), "")),
-                host.canRun(log.groupId()),
+                host.parts().records().canRun(log.groupId()),
                 outline);
     }
 

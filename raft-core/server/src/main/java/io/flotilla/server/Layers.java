@@ -1,5 +1,6 @@
 package io.flotilla.server;
 
+import io.flotilla.server.internal.BackupHold;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.time.Duration;
 import java.util.List;

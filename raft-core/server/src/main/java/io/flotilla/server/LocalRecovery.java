@@ -66,11 +66,14 @@ record LocalRecovery(NodeHost host, ServerIdentity identity) {
                     record.plan() == null ? Tombstones.NONE : record.plan().tombstones();
             // No withdrawal may follow a partial repair.
             record.withPlan(new StoredPlan(part.survivors(), null, changes)).write(settings);
-            stopped.forgetDestruction(changes.revived());
-            stopped.forgetGroups(changes.forgotten());
-            stopped.abandon(
-                    changes.abandoned().stream().filter(discards::containsKey).toList());
-            stopped.markDestroyed(changes.abandoned());
+            stopped.parts().records().forgetDestruction(changes.revived());
+            stopped.parts().records().forgetGroups(changes.forgotten());
+            stopped.parts()
+                    .records()
+                    .abandon(changes.abandoned().stream()
+                            .filter(discards::containsKey)
+                            .toList());
+            stopped.parts().records().markDestroyed(changes.abandoned());
             // The other discarded copies wait for a leader, but these groups never get one.
             for (long group : changes.abandoned()) {
                 if (discards.remove(group) != null) {
@@ -79,11 +82,11 @@ record LocalRecovery(NodeHost host, ServerIdentity identity) {
             }
         }
         ClusterId cluster = Objects.requireNonNull(record.clusterId());
-        due.forEach(log -> stopped.repair(log, cluster));
+        due.forEach(log -> stopped.parts().repairs().repair(log, cluster.generation()));
         if (part.disabled() != null) {
             // The plan counts no vote of those servers: each of their copies is repaired by now, or stays stopped.
-            stopped.acceptRollbackOf(part.disabled());
-            stopped.reenable(discards.keySet());
+            stopped.parts().records().forgetPositions(part.disabled());
+            stopped.parts().repairs().reenable(discards.keySet());
         }
         LOG.info(
                 "recovery to cluster {}: repaired {} groups; {} copies wait to be replaced",
@@ -168,7 +171,7 @@ record LocalRecovery(NodeHost host, ServerIdentity identity) {
     private CompletableFuture<Boolean> discardIfReplaced(long group) {
         return host.groups()
                 .findLeader(group, ASK)
-                .thenCompose(leader -> host.groups().verifyState(group, leader.hostId(), ASK))
+                .thenCompose(leader -> host.hooks().verifyState(group, leader.hostId(), ASK))
                 .exceptionallyCompose(
                         silent -> host.groups().state(group, ASK).thenApply(state -> state == GroupState.DESTROYED))
                 .thenCompose(replaced -> replaced

@@ -127,9 +127,10 @@ final class LocalRepairs {
     /** Another call after the rebuild has ended would start a new one, so a new replica is only waited for. */
     private void attempt(long id, long oldReplica, long sinceNs) {
         long current = replicaOf(id);
-        CompletableFuture<?> step = current != 0 && current != oldReplica && groups.hasActiveVoter(id)
-                ? groups.ready(id, ATTEMPT)
-                : groups.rebuild(id, ATTEMPT);
+        CompletableFuture<?> step =
+                current != 0 && current != oldReplica && server.host().reads().hasActiveVoter(id)
+                        ? groups.ready(id, ATTEMPT)
+                        : groups.rebuild(id, ATTEMPT);
         var unused = step.whenCompleteAsync(
                 (nothing, cause) -> {
                     synchronized (this) {

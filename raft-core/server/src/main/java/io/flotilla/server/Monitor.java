@@ -1,7 +1,7 @@
 package io.flotilla.server;
 
 import io.flotilla.FlotillaException;
-import io.flotilla.micrometer.ProcessMetrics;
+import io.flotilla.micrometer.internal.ProcessMetrics;
 import io.flotilla.server.HttpEndpoint.Response;
 import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;

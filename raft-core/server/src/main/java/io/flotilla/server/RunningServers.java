@@ -2,8 +2,9 @@ package io.flotilla.server;
 
 import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
-import io.flotilla.RunningPeer;
 import io.flotilla.StoppedHost;
+import io.flotilla.host.offline.PeerProbe;
+import io.flotilla.internal.RunningPeer;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -33,16 +34,17 @@ record RunningServers(ClusterId next, List<RunningPeer> others) {
      */
     static RunningServers find(StoppedHost host, ClusterId next, Collection<String> named) {
         Set<String> servers = new TreeSet<>(named);
-        servers.addAll(host.placedHosts());
+        servers.addAll(List.copyOf(PeerProbe.placedHosts(host.parts().host()).keySet()));
         host.plans().forEach(log -> log.before().members().values().forEach(member -> servers.add(member.hostId())));
         return new RunningServers(
                 next,
-                host.probe(DIAL).stream()
-                        .filter(peer -> peer.described() ? peer.hasGroups() : servers.contains(peer.hostId()))
-                        .filter(peer -> !next.equals(peer.cluster()))
-                        .filter(peer ->
-                                peer.cluster() == null || peer.cluster().base().equals(next.base()))
-                        .toList());
+                new PeerProbe(host.parts().host())
+                        .run(any -> true, DIAL).stream()
+                                .filter(peer -> peer.described() ? peer.hasGroups() : servers.contains(peer.hostId()))
+                                .filter(peer -> !next.equals(peer.cluster()))
+                                .filter(peer -> peer.cluster() == null
+                                        || peer.cluster().base().equals(next.base()))
+                                .toList());
     }
 
     /**

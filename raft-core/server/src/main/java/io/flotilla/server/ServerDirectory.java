@@ -42,22 +42,25 @@ final class ServerDirectory {
                     List.copyOf(settings.founders().keySet()));
             requireSame(settings, "state.directory", restore.stateDirectory(), stateDirectoryOf(settings));
             try (StoppedHost host = StoppedHost.open(config)) {
-                if (restore.store() != null && restore.store() != host.storeIncarnation()) {
+                if (restore.store() != null
+                        && restore.store() != host.parts().records().storeIncarnation()) {
                     throw ServerRecord.lostLog(settings);
                 }
                 // The restore has none of the application's classes, so it could not ask the resolver.
-                host.configure(host.plans().stream()
-                        .filter(plan -> plan.groupId() != Placement.METADATA_GROUP)
-                        .map(plan -> resolver.settings(GroupConfig.joining(plan.groupId())))
-                        .toList());
-                host.markDestroyed(restore.destroyedGroups());
+                host.parts()
+                        .records()
+                        .configure(host.plans().stream()
+                                .filter(plan -> plan.groupId() != Placement.METADATA_GROUP)
+                                .map(plan -> resolver.settings(GroupConfig.joining(plan.groupId())))
+                                .toList());
+                host.parts().records().markDestroyed(restore.destroyedGroups());
             }
         }
         if (record.recovery() == null) {
             return record;
         }
         try (StoppedHost host = StoppedHost.open(config)) {
-            record.requireStore(settings, host.storeIncarnation());
+            record.requireStore(settings, host.parts().records().storeIncarnation());
             // Read again under the lock, so that no newer plan is overwritten.
             ServerRecord current = Objects.requireNonNull(ServerRecord.read(settings));
             if (current.hasUnstartedPlan()) {

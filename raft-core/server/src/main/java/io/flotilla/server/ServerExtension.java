@@ -1,6 +1,7 @@
 package io.flotilla.server;
 
 import io.flotilla.ClientAccess;
+import io.flotilla.server.internal.BackupHold;
 import io.flotilla.statemachine.Meters;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.time.Duration;
@@ -127,7 +128,9 @@ public interface ServerExtension {
      * meanwhile cuts the groups. It takes a new hold if it must cut them again. May block for {@code timeout}.
      *
      * @return empty if the layer needs no hold, or cannot take one
+     * @hidden
      */
+    @SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
     default Optional<BackupHold> holdForBackup(Duration timeout) {
         return Optional.empty();
     }

@@ -1,8 +1,8 @@
 package io.flotilla.server;
 
-import io.flotilla.ClusterGuard;
 import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
+import io.flotilla.internal.ClusterGuard;
 import io.flotilla.placement.Placement;
 import java.security.SecureRandom;
 import java.util.HexFormat;

@@ -7,11 +7,11 @@ import io.flotilla.LeaderInfo;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.ReplicaRole;
+import io.flotilla.host.placement.MoveProgress;
 import io.flotilla.model.MemberRole;
 import io.flotilla.placement.ClusterView;
 import io.flotilla.placement.GroupCondition;
 import io.flotilla.placement.Move;
-import io.flotilla.placement.MoveProgress;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.placement.Planner;
@@ -156,7 +156,7 @@ record StatusPoll(ServerParts server, LocalReport local) {
 
     private Found find() {
         CompletableFuture<@Nullable SortedMap<Long, GroupState>> listed =
-                server.host().groups().listAll(ASK).handle((groups, noQuorum) -> groups);
+                server.host().hooks().listAll(ASK).handle((groups, noQuorum) -> groups);
         ClusterView view = Await.get(server.host().placement().observe(ASK));
         SortedMap<Long, GroupState> registry = Await.get(listed);
         SortedMap<Long, ClusterView.Group> groups = new TreeMap<>();

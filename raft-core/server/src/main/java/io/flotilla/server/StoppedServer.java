@@ -52,7 +52,7 @@ public final class StoppedServer {
         StoppedHost host = StoppedHost.open(settings.hostConfig().build());
         try {
             if (record != null) {
-                record.requireStore(settings, host.storeIncarnation());
+                record.requireStore(settings, host.parts().records().storeIncarnation());
             }
             return host;
         } catch (RuntimeException e) {
@@ -137,8 +137,8 @@ public final class StoppedServer {
             if (stores && own != null) {
                 checks.requireDecided();
                 ServerRecord before = Objects.requireNonNull(record);
-                var tombstones =
-                        new KeptSide(survivors, options.keep()).tombstonesOf(own, plan, host.destroyedGroups());
+                var tombstones = new KeptSide(survivors, options.keep())
+                        .tombstonesOf(own, plan, host.parts().records().destroyedGroups());
                 before.withCluster(next)
                         .withRecovery(RecoveryPlanner.partOf(plan, own, survivors))
                         .withPlan(new ServerRecord.StoredPlan(plan.survivors(), before.beforePlan(), tombstones))
@@ -288,7 +288,10 @@ public final class StoppedServer {
             SyncedFiles.createDirectories(settings.stateDirectory().resolve("imports"));
             try (StoppedHost host = StoppedHost.open(settings.hostConfig().build())) {
                 importGroups(host, settings.id(), members, backup, directory, progress);
-                ServerRecord.of(settings, Origin.RESTORED, restore.into(host.storeIncarnation()))
+                ServerRecord.of(
+                                settings,
+                                Origin.RESTORED,
+                                restore.into(host.parts().records().storeIncarnation()))
                         .write(settings);
             }
         }
@@ -312,9 +315,11 @@ public final class StoppedServer {
                 }
             });
         }
-        host.requireRoomFor(own.keySet().stream()
-                .map(group -> directory.resolve(group.file()))
-                .toList());
+        host.parts()
+                .imports()
+                .requireRoom(own.keySet().stream()
+                        .map(group -> directory.resolve(group.file()))
+                        .toList());
         ProgressLines progress = new ProgressLines("imported", own.size(), lines);
         own.forEach((group, config) -> {
             host.importSnapshot(config, directory.resolve(group.file()));

@@ -12,8 +12,9 @@ import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
 import io.flotilla.RecordedReplica;
 import io.flotilla.Routing;
-import io.flotilla.RunningPeer;
 import io.flotilla.StoppedHost;
+import io.flotilla.host.offline.PeerProbe;
+import io.flotilla.internal.RunningPeer;
 import io.flotilla.server.RecoveryPlan.Step;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -211,7 +212,8 @@ class RecoveryTest {
         cluster.start("c");
         try (StoppedHost host = StoppedServer.open(cluster.settings("a").build())) {
             host.discard(2);
-            assertThat(host.probe(List.of("b", "c"), TIMEOUT)).containsExactly(new RunningPeer("c", true, null, false));
+            assertThat(new PeerProbe(host.parts().host()).run(List.of("b", "c")::contains, TIMEOUT))
+                    .containsExactly(new RunningPeer("c", true, null, false));
         }
         try (StoppedHost host = StoppedServer.open(cluster.settings("b").build())) {
             host.discard(2);

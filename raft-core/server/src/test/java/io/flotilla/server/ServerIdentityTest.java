@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.ClientAccess;
-import io.flotilla.ClusterGuard;
 import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
+import io.flotilla.internal.ClusterGuard;
 import io.flotilla.placement.Placement;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,7 +1,7 @@
 package io.flotilla.entities;
 
-import io.flotilla.json.EntityJson;
 import io.flotilla.json.JsonCodecException;
+import io.flotilla.json.internal.EntityJson;
 import io.flotilla.shards.EventSink;
 import io.flotilla.shards.format.EachEvent;
 import java.util.Objects;

@@ -1,8 +1,8 @@
 package io.flotilla.entities;
 
-import io.flotilla.json.EntityJson;
 import io.flotilla.json.JsonCodec;
 import io.flotilla.json.JsonCodecException;
+import io.flotilla.json.internal.EntityJson;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;

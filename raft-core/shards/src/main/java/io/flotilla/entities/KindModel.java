@@ -1,8 +1,8 @@
 package io.flotilla.entities;
 
-import io.flotilla.json.EntityJson;
 import io.flotilla.json.JsonCodec;
-import io.flotilla.json.RowJson;
+import io.flotilla.json.internal.EntityJson;
+import io.flotilla.json.internal.RowJson;
 import io.flotilla.shards.format.Names;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;

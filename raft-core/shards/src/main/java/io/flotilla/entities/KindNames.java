@@ -1,7 +1,7 @@
 package io.flotilla.entities;
 
-import io.flotilla.json.EntityJson;
-import io.flotilla.json.NameTree;
+import io.flotilla.json.internal.EntityJson;
+import io.flotilla.json.internal.NameTree;
 import io.flotilla.shards.recording.BuildNames;
 import java.util.Collection;
 import java.util.HashMap;

@@ -1,6 +1,6 @@
 package io.flotilla.entities;
 
-import io.flotilla.json.EntityJson;
+import io.flotilla.json.internal.EntityJson;
 import io.flotilla.shards.SortKey;
 import io.flotilla.shards.partition.OutsideLimits;
 import io.flotilla.shards.recording.Recorder;

@@ -2,7 +2,7 @@ package io.flotilla.entities;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.flotilla.json.RowJson;
+import io.flotilla.json.internal.RowJson;
 import io.flotilla.shards.format.Names;
 import io.flotilla.shards.partition.OutsideLimits;
 import java.util.Set;

@@ -3,9 +3,9 @@ package io.flotilla.entities;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.FlotillaException;
-import io.flotilla.json.EntityJson;
 import io.flotilla.json.JsonCodecException;
-import io.flotilla.json.RowJson;
+import io.flotilla.json.internal.EntityJson;
+import io.flotilla.json.internal.RowJson;
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.shards.partition.OutsideLimits;
 import io.flotilla.shards.recording.HandlerThread;

@@ -1,7 +1,7 @@
 package io.flotilla.entities;
 
 import io.flotilla.FlotillaException;
-import io.flotilla.json.EntityJson;
+import io.flotilla.json.internal.EntityJson;
 import io.flotilla.shards.EventBatch;
 import io.flotilla.shards.PartitionMachine;
 import io.flotilla.shards.events.HandlerSink;

@@ -1,6 +1,6 @@
 package io.flotilla.entities;
 
-import io.flotilla.json.EntityJson;
+import io.flotilla.json.internal.EntityJson;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.HashSet;

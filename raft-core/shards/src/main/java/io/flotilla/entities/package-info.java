@@ -1,5 +1,6 @@
 /**
- * Writes a sharded service as ordinary Java; see {@link io.flotilla.entities.Entity}. It needs {@code flotilla-json}.
+ * API: writes a sharded service as ordinary Java; see {@link io.flotilla.entities.Entity}. It needs {@code
+ * flotilla-json}.
  */
 @NullMarked
 package io.flotilla.entities;

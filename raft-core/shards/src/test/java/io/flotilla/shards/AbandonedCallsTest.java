@@ -12,6 +12,8 @@ import io.flotilla.entities.Kind;
 import io.flotilla.entities.Message;
 import io.flotilla.entities.Query;
 import io.flotilla.entities.View;
+import io.flotilla.shards.format.ShardItem;
+import io.flotilla.shards.operator.ShardInspector;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -20,6 +20,8 @@ import io.flotilla.rocksdb.ReadView;
 import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.RowKeys;
+import io.flotilla.shards.format.ShardItem;
+import io.flotilla.shards.operator.ShardInspector;
 import io.flotilla.shards.partition.HiddenKeys;
 import io.flotilla.statemachine.Result;
 import java.io.IOException;

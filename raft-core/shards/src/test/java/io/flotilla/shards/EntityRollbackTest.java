@@ -15,6 +15,7 @@ import io.flotilla.entities.Message;
 import io.flotilla.entities.Query;
 import io.flotilla.entities.Returned;
 import io.flotilla.entities.View;
+import io.flotilla.shards.operator.ShardInspector;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.entities.EntityClient;
 import io.flotilla.shards.Providers.Job;
+import io.flotilla.shards.operator.ShardInspector;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

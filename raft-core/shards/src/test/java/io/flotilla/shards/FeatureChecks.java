@@ -6,6 +6,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.rocksdb.ReadView;
+import io.flotilla.shards.format.ShardItem;
+import io.flotilla.shards.operator.ShardInspector;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

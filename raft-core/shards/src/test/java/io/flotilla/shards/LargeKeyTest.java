@@ -7,7 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.shards.Scripts.Script;
+import io.flotilla.shards.format.ShardItem;
 import io.flotilla.shards.format.ShardState;
+import io.flotilla.shards.operator.ShardInspector;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -15,6 +15,8 @@ import io.flotilla.entities.Message;
 import io.flotilla.entities.Returned;
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.rocksdb.WriteView;
+import io.flotilla.shards.format.ShardItem;
+import io.flotilla.shards.operator.ShardInspector;
 import io.flotilla.statemachine.Result;
 import java.nio.ByteBuffer;
 import java.time.Duration;

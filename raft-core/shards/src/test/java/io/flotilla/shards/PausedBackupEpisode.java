@@ -8,7 +8,6 @@ import io.flotilla.NodeHost;
 import io.flotilla.entities.EmittedEvent;
 import io.flotilla.entities.Entities;
 import io.flotilla.entities.EntityClient;
-import io.flotilla.request.LeaderCalls;
 import io.flotilla.shards.TwoBuilds.Newer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -64,7 +63,7 @@ record PausedBackupEpisode(ShardStage cluster, List<String> voters, SplittableRa
             NodeHost host = cluster.stage.host(id);
             for (long group : ShardRun.shardGroupsOf(host)) {
                 if (Shards.isShard(group) && host.leader(group).hostId().equals(id)) {
-                    ((LeaderCalls.Host) host.groups()).leadership().pauseCommands(group, Duration.ofSeconds(2));
+                    host.hooks().leadership().pauseCommands(group, Duration.ofSeconds(2));
                     cluster.await(host.ready(group, TIMEOUT));
                     leaders.put(group, host.info(group));
                 }

@@ -120,8 +120,7 @@ final class ProviderRun extends ShardFaults {
 
     private void changeLeaders() {
         if (mistake == Mistake.TRANSFERS_DO_NOT_WAIT) {
-            HOSTS.forEach(
-                    id -> ((LeaderCalls.Host) host(id).groups()).leadership().setCalls(LeaderCalls.NONE));
+            HOSTS.forEach(id -> host(id).hooks().leadership().setCalls(LeaderCalls.NONE));
         }
         cluster.stage.runFor(1_000 + random.nextInt(3_000));
         String id = pick(HOSTS);

@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.ReplicaRole;
+import io.flotilla.shards.format.ShardItem;
+import io.flotilla.shards.operator.ShardInspector;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -214,7 +214,7 @@ record RepairEpisodes(
             return false;
         }
         stage.runFor(2_000);
-        if (!host.groups().hasActiveVoter(registry)) {
+        if (!host.reads().hasActiveVoter(registry)) {
             return false;
         }
         long last = host.info(registry).lastIndex();

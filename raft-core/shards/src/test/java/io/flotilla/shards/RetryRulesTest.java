@@ -8,7 +8,7 @@ import io.flotilla.LeaderInfo;
 import io.flotilla.Routing;
 import io.flotilla.engine.routing.RoutingErrors;
 import io.flotilla.host.calls.RetryRules;
-import io.flotilla.model.EntryKind;
+import io.flotilla.model.internal.EntryKind;
 import io.flotilla.request.Proposal;
 import io.flotilla.shards.format.Failures;
 import java.util.List;

@@ -5,6 +5,8 @@ import static io.flotilla.shards.ShardStage.TIMEOUT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.shards.Scripts.Script;
+import io.flotilla.shards.format.ShardItem;
+import io.flotilla.shards.operator.ShardInspector;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

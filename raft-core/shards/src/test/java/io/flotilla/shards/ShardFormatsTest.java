@@ -17,6 +17,7 @@ import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.SearchAnswer;
 import io.flotilla.shards.format.SearchQuery;
 import io.flotilla.shards.format.Settlement;
+import io.flotilla.shards.format.ShardItem;
 import io.flotilla.shards.format.ShardMap;
 import io.flotilla.shards.format.ShardState;
 import io.flotilla.shards.format.SortPositions;

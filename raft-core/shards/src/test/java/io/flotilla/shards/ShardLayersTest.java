@@ -30,6 +30,7 @@ class ShardLayersTest {
     private static final Path SHARD_SOURCES = Path.of("src/main/java/io/flotilla/shards");
     /** Each may use only the later ones. */
     private static final List<String> SHARD_PACKAGES = List.of(
+            "operator",
             "host",
             "move",
             "repair",
@@ -46,7 +47,7 @@ class ShardLayersTest {
             "format");
     /** The public classes that lie above the packages. All packages may use the other public types. */
     private static final List<String> ENTRY_POINTS =
-            List.of("Shards", "TypedShards", "ShardService", "ShardServer", "InMemoryShards", "ShardInspector");
+            List.of("Shards", "TypedShards", "ShardService", "ShardServer", "InMemoryShards");
 
     /** It reads the imports, because bytecode hides the use of a constant. */
     @Test
@@ -107,8 +108,8 @@ class ShardLayersTest {
     private static List<String> forbiddenUses(String ownPackage, String source) {
         List<String> forbidden = new ArrayList<>(SHARD_PACKAGES.subList(0, SHARD_PACKAGES.indexOf(ownPackage)));
         forbidden.addAll(ENTRY_POINTS);
-        if (ownPackage.equals("events")) {
-            forbidden.remove("Shards"); // a batch of events has a client for the sink
+        if (ownPackage.equals("events") || ownPackage.equals("operator")) {
+            forbidden.remove("Shards"); // a batch of events has a client for the sink, and the inspector is a client
         }
         return Pattern.compile("io\\.flotilla\\.shards\\.(\\w+)")
                 .matcher(source)

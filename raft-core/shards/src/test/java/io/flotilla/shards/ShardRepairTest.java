@@ -312,6 +312,6 @@ class ShardRepairTest extends ShardFaults {
         Workload.KEYS.forEach(key -> cluster.await(after.propose(bytes(key), bytes("1,"), TIMEOUT)));
         assertThat(cluster.await(after.reconcile(TIMEOUT)).lost()).isEmpty();
         assertThat(Workload.KEYS).allMatch(key -> cluster.read(after, key).equals("1,"));
-        assertThat(cluster.await(host("h1").groups().listAll(TIMEOUT))).doesNotContainKey(third);
+        assertThat(cluster.await(host("h1").hooks().listAll(TIMEOUT))).doesNotContainKey(third);
     }
 }

@@ -21,6 +21,7 @@ import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.ShardState;
 import io.flotilla.shards.machine.MemoryStore;
+import io.flotilla.shards.operator.ShardInspector;
 import io.flotilla.sim.Stage;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;

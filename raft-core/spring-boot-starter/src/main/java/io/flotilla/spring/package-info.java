@@ -1,4 +1,4 @@
-/** Runs a server or a client in Spring Boot; see {@link io.flotilla.spring.FlotillaAutoConfiguration}. */
+/** API: runs a server or a client in Spring Boot; see {@link io.flotilla.spring.FlotillaAutoConfiguration}. */
 @NullMarked
 package io.flotilla.spring;
 

@@ -2,8 +2,8 @@ package io.flotilla.engine.hibernation;
 
 import io.flotilla.engine.flow.PeerLinks;
 import io.flotilla.engine.worker.ActiveReplicas;
-import io.flotilla.model.LocalInput;
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.replica.Replica;
 import java.util.LinkedHashMap;

@@ -2,11 +2,11 @@ package io.flotilla.engine.identity;
 
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.StoredRecord.AddressRecord;
-import io.flotilla.model.AdvertisedAddress;
 import io.flotilla.model.GroupFeatures;
-import io.flotilla.model.HostIds;
 import io.flotilla.model.Member;
 import io.flotilla.model.Membership;
+import io.flotilla.model.internal.AdvertisedAddress;
+import io.flotilla.model.internal.HostIds;
 import io.flotilla.spi.Transport;
 import java.util.ArrayDeque;
 import java.util.Collections;

@@ -2,7 +2,7 @@ package io.flotilla.engine.identity;
 
 import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord.SeenRecord;
-import io.flotilla.model.StorePoint;
+import io.flotilla.model.internal.StorePoint;
 import io.flotilla.spi.WriteBatch.RecordWrite;
 import java.util.List;
 import java.util.Map;

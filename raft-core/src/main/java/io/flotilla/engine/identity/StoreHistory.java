@@ -2,7 +2,7 @@ package io.flotilla.engine.identity;
 
 import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord.OpeningRecord;
-import io.flotilla.model.StorePoint;
+import io.flotilla.model.internal.StorePoint;
 import io.flotilla.spi.WriteBatch;
 import io.flotilla.spi.WriteBatch.RecordWrite;
 import java.util.Map;

@@ -5,7 +5,7 @@ import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.Timers;
 import io.flotilla.model.Membership;
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.Message;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaHandle;
 import java.util.TreeSet;

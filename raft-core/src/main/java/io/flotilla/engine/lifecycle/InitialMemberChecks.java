@@ -12,7 +12,7 @@ import io.flotilla.engine.worker.Outbound;
 import io.flotilla.model.Member;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.Message;
 import io.flotilla.replica.Replica;
 import org.jspecify.annotations.Nullable;
 

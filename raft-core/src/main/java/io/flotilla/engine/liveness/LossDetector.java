@@ -5,7 +5,7 @@ import io.flotilla.engine.log.PendingWrites;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.Timers;
-import io.flotilla.model.LocalInput;
+import io.flotilla.model.internal.LocalInput;
 import io.flotilla.raft.Support;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.Scheduled.WorkList;

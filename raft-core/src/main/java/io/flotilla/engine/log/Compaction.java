@@ -3,7 +3,7 @@ package io.flotilla.engine.log;
 import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Timers;
-import io.flotilla.model.LocalInput;
+import io.flotilla.model.internal.LocalInput;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.replica.Replica;

@@ -4,7 +4,7 @@ import io.flotilla.engine.worker.Inbox;
 import io.flotilla.engine.worker.LogMemory;
 import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.Update;
+import io.flotilla.model.internal.Update;
 import io.flotilla.replica.Replica;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;

@@ -13,7 +13,7 @@ import io.flotilla.engine.identity.Peers;
 import io.flotilla.engine.routing.RequestTable.Entry;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Outbound;
-import io.flotilla.model.EntryKind;
+import io.flotilla.model.internal.EntryKind;
 import io.flotilla.replica.Replica;
 import io.flotilla.request.GroupCallRequest;
 import io.flotilla.request.Proposal;

@@ -3,7 +3,7 @@ package io.flotilla.engine.routing;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.engine.identity.Peers;
 import io.flotilla.engine.worker.Outbound;
-import io.flotilla.model.AdvertisedAddress;
+import io.flotilla.model.internal.AdvertisedAddress;
 import io.flotilla.spi.Transport;
 import java.util.Map;
 import java.util.Set;

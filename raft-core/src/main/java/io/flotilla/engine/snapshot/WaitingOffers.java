@@ -1,6 +1,6 @@
 package io.flotilla.engine.snapshot;
 
-import io.flotilla.model.Message.SnapshotOffer;
+import io.flotilla.model.internal.Message.SnapshotOffer;
 import io.flotilla.replica.Replica;
 import java.util.LinkedHashMap;
 import java.util.Map;

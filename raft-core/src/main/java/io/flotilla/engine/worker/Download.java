@@ -1,6 +1,6 @@
 package io.flotilla.engine.worker;
 
-import io.flotilla.model.Message.SnapshotOffer;
+import io.flotilla.model.internal.Message.SnapshotOffer;
 import io.flotilla.replica.Replica;
 import io.flotilla.snapshot.IncomingSnapshot;
 import java.util.Objects;

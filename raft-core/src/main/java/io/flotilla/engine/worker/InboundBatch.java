@@ -3,7 +3,7 @@ package io.flotilla.engine.worker;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostResponse;
 import io.flotilla.engine.identity.PeerIncarnations;
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.Message;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,8 +1,8 @@
 package io.flotilla.engine.worker;
 
 import io.flotilla.engine.identity.PeerIncarnations;
-import io.flotilla.model.LocalInput;
 import io.flotilla.model.Membership;
+import io.flotilla.model.internal.LocalInput;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.raft.Support.Heartbeats;
 import io.flotilla.replica.HandOver;

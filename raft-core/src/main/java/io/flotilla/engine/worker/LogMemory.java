@@ -1,7 +1,7 @@
 package io.flotilla.engine.worker;
 
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.Message;
 import io.flotilla.replica.Replica;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;

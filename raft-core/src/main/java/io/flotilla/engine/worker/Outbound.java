@@ -7,7 +7,7 @@ import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostResponse;
 import io.flotilla.engine.flow.PeerLinks;
 import io.flotilla.engine.flow.PeerSender;
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.Message;
 import io.flotilla.spi.FrameParts;
 import io.flotilla.spi.Transport;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.flotilla.engine.worker;
 
-import io.flotilla.model.Message;
-import io.flotilla.model.Message.Replicate;
+import io.flotilla.model.internal.Message;
+import io.flotilla.model.internal.Message.Replicate;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.replica.Replica;
 import java.util.LinkedHashMap;

@@ -3,7 +3,7 @@ package io.flotilla.engine.worker;
 import static io.flotilla.engine.worker.Timers.STATUS_PERIOD_NS;
 import static io.flotilla.replica.TimerWheel.TICK_NS;
 
-import io.flotilla.model.LocalInput;
+import io.flotilla.model.internal.LocalInput;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.Scheduled.WorkList;
 import io.flotilla.replica.SteadyState;

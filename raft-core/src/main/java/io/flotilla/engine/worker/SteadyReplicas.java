@@ -4,7 +4,7 @@ import static io.flotilla.replica.TimerWheel.TICK_NS;
 
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.model.LogWrite;
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.Message;
 import io.flotilla.replica.ApplyTask;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.SteadyState;

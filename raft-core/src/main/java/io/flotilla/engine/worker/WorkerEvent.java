@@ -5,7 +5,7 @@ import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostResponse;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.Message;
 import io.flotilla.replica.ApplyTask;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.SnapshotTask;

@@ -26,7 +26,7 @@ import io.flotilla.host.names.CallerNames;
 import io.flotilla.host.names.NameCalls;
 import io.flotilla.host.subscription.OpenSubscriptions;
 import io.flotilla.host.subscription.SubscriberThreads;
-import io.flotilla.model.EntryKind;
+import io.flotilla.model.internal.EntryKind;
 import io.flotilla.request.Futures;
 import io.flotilla.request.HostCallRequest;
 import io.flotilla.request.MessageLimits;

@@ -9,7 +9,7 @@ import io.flotilla.codec.HostRequest.RequestPiece.Content;
 import io.flotilla.codec.HostResponse;
 import io.flotilla.codec.Piece;
 import io.flotilla.engine.routing.PieceBuffer;
-import io.flotilla.model.EntryKind;
+import io.flotilla.model.internal.EntryKind;
 import io.flotilla.request.GroupCallRequest;
 import io.flotilla.request.HostCallRequest;
 import io.flotilla.request.Proposal;

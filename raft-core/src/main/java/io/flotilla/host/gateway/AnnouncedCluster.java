@@ -1,7 +1,7 @@
 package io.flotilla.host.gateway;
 
-import io.flotilla.ClusterGuard;
 import io.flotilla.ClusterId;
+import io.flotilla.internal.ClusterGuard;
 import org.jspecify.annotations.Nullable;
 
 /** What a server's handshake tells a client about its cluster. */

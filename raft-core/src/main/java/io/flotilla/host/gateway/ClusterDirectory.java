@@ -5,7 +5,7 @@ import io.flotilla.Routing;
 import io.flotilla.codec.GroupCall;
 import io.flotilla.host.calls.ClientServices.Cluster;
 import io.flotilla.host.calls.ClientServices.Server;
-import io.flotilla.model.AdvertisedAddress;
+import io.flotilla.model.internal.AdvertisedAddress;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.Futures;
 import io.flotilla.request.GroupCallRequest;

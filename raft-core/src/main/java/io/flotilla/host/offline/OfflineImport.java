@@ -48,10 +48,21 @@ public final class OfflineImport {
                         false));
     }
 
+    /**
+     * Reads a whole export, and checks it as {@link #importSnapshot} does.
+     *
+     * @throws FlotillaException.BadSnapshot if it is corrupt, truncated, not a snapshot, or from a newer release
+     */
     public static SnapshotInfo verify(Path file) {
         return SnapshotImport.verify(file);
     }
 
+    /**
+     * Checks that the disks have room to import all these exports, and to unpack them. If the state directory
+     * has a directory {@code imports}, on-disk states wait there for their first start, and not on the log's disk.
+     *
+     * @throws FlotillaException.SnapshotFailed with the missing space
+     */
     public void requireRoom(Collection<Path> files) {
         host.requireOpen();
         if (FileSnapshotStorage.of(host.config) instanceof FileSnapshotStorage storage) {

@@ -7,10 +7,10 @@ import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.host.placement.StoredMetadata;
 import io.flotilla.host.replicas.DirectoryOwner;
 import io.flotilla.model.CorruptBlockException;
-import io.flotilla.model.EntryKind;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.model.TermRuns;
+import io.flotilla.model.internal.EntryKind;
 import io.flotilla.placement.Placement;
 import io.flotilla.snapshot.FileSnapshotStorage;
 import io.flotilla.snapshot.ReceivedDirectory;
@@ -73,6 +73,12 @@ public final class OfflineLogs {
         }
     }
 
+    /**
+     * Returns the outline of a replica's log.
+     *
+     * @throws FlotillaException.UnknownGroup if this host has no replica of the group
+     * @throws FlotillaException.BadDirectory if the log is damaged or missing
+     */
     public LogOutline outline(long groupId) {
         try {
             return storedLog(groupId).outline();
@@ -81,7 +87,13 @@ public final class OfflineLogs {
         }
     }
 
-    /** Replays the whole log of the metadata group, as a repair would commit it. */
+    /**
+     * Returns the state of each group in the registry, including the destroyed ones, as the local replica of the
+     * metadata group has it at the end of its log.
+     *
+     * @throws FlotillaException.UnknownGroup if this host has no such replica
+     * @throws FlotillaException.BadDirectory if its log or snapshot is damaged
+     */
     public SortedMap<Long, GroupState> registeredGroups() {
         StoredLog stored = storedLog(Placement.METADATA_GROUP);
         StoredMetadata metadata = new StoredMetadata();
@@ -147,6 +159,7 @@ public final class OfflineLogs {
         }
     }
 
+    /** Returns the size of the log store. */
     public StoreInfo storeInfo() {
         host.requireOpen();
         return host.store.info();

@@ -18,16 +18,23 @@ public record OfflineRecords(StoredHost host) {
     /** Stands for the uid of a group that never had a replica here. A uid is never 0. */
     private static final long UNKNOWN_UID = 1;
 
+    /** Returns the random id of the log store, by which memberships name it. */
     public long storeIncarnation() {
         host.requireOpen();
         return host.identity().storeIncarnation();
     }
 
+    /** Whether a peer has disabled this host; see {@link OfflineRepair#reenable}. */
     public boolean isDisabled() {
         host.requireOpen();
         return host.records.containsKey(RecordKeys.rollbackKey());
     }
 
+    /**
+     * Returns the {@linkplain io.flotilla.Groups#uid uid} of a group.
+     *
+     * @throws FlotillaException.UnknownGroup if this host has no replica of the group
+     */
     public long groupUid(long groupId) {
         return host.groupRecord(groupId).groupUid();
     }
@@ -52,6 +59,12 @@ public record OfflineRecords(StoredHost host) {
         }
     }
 
+    /**
+     * Whether a replica is expected to start and vote: it is not quarantined, and its state did not fail to open at its
+     * last start. A damaged state does not keep it from voting.
+     *
+     * @throws FlotillaException.UnknownGroup if this host has no replica of the group
+     */
     public boolean canRun(long groupId) {
         return firstMark(groupId, RecordKeys.quarantineKey(groupId), RecordKeys.unopenedKey(groupId))
                 .isEmpty();
@@ -67,12 +80,22 @@ public record OfflineRecords(StoredHost host) {
                 .findFirst();
     }
 
+    /**
+     * Forgets how far the log stores of these peers had got, so that this host no longer disables them as rolled back.
+     * That is safe only if each of their replicas is repaired or deleted before it runs again.
+     */
     public void forgetPositions(Collection<String> hostIds) {
         WriteBatch batch = new WriteBatch();
         hostIds.forEach(hostId -> batch.records().add(SeenStores.forgetWrite(hostId)));
         save(batch);
     }
 
+    /**
+     * Replaces the timeouts and limits with which {@link io.flotilla.Groups#startAll} starts these replicas. Their
+     * replica ids and initial members are ignored.
+     *
+     * @throws FlotillaException.UnknownGroup if this host has no replica of one of the groups
+     */
     public void configure(Collection<GroupConfig> replicas) {
         WriteBatch batch = new WriteBatch();
         for (GroupConfig each : replicas) {
@@ -83,6 +106,10 @@ public record OfflineRecords(StoredHost host) {
         save(batch);
     }
 
+    /**
+     * Records that these groups were destroyed, so that a restored cluster cannot use their ids again. Call it before
+     * the first start. Skips each group of which this host has or had a replica.
+     */
     public void markDestroyed(Collection<Long> groupIds) {
         WriteBatch batch = new WriteBatch();
         for (long groupId : groupIds) {
@@ -96,6 +123,7 @@ public record OfflineRecords(StoredHost host) {
         save(batch);
     }
 
+    /** Returns the groups that this host has recorded as destroyed, in ascending order. */
     public List<Long> destroyedGroups() {
         host.requireOpen();
         return host.records.keySet().stream()
@@ -105,6 +133,12 @@ public record OfflineRecords(StoredHost host) {
                 .toList();
     }
 
+    /**
+     * Records that these groups are destroyed, although this host has replicas of them. Those no longer start, and keep
+     * their data until they are deleted. The host reports the destruction to its peers and to the group registry.
+     *
+     * @throws FlotillaException.UnknownGroup if this host has no replica of one of the groups
+     */
     public void abandon(Collection<Long> groupIds) {
         WriteBatch batch = new WriteBatch();
         for (long groupId : groupIds) {
@@ -117,13 +151,21 @@ public record OfflineRecords(StoredHost host) {
         save(batch);
     }
 
-    /** The tombstone of the replica stays, so its id cannot start again with an empty log. */
+    /**
+     * Forgets that these groups were destroyed, so that this host no longer destroys their replicas on other hosts, and
+     * can join them under a new replica id. Use it only if the history that has destroyed them is given up.
+     * The tombstone of the replica stays, so its id cannot start again with an empty log.
+     */
     public void forgetDestruction(Collection<Long> groupIds) {
         WriteBatch batch = new WriteBatch();
         groupIds.forEach(id -> batch.records().add(new WriteBatch.RecordWrite(RecordKeys.destroyedKey(id), null)));
         save(batch);
     }
 
+    /**
+     * Forgets all tombstones of these groups, so that their ids can be used again. Use it only if the history that has
+     * created them is given up, and none of their replicas can run again.
+     */
     public void forgetGroups(Collection<Long> groupIds) {
         WriteBatch batch = new WriteBatch();
         for (long groupId : groupIds) {

@@ -12,8 +12,6 @@ import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.host.replicas.DirectoryOwner;
 import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.EntryBlockBuilder;
-import io.flotilla.model.EntryKind;
 import io.flotilla.model.HardState;
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.Member;
@@ -22,6 +20,8 @@ import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.model.TermRuns;
+import io.flotilla.model.internal.EntryBlockBuilder;
+import io.flotilla.model.internal.EntryKind;
 import io.flotilla.raft.Repair;
 import io.flotilla.spi.RecoveredLog;
 import io.flotilla.spi.WriteBatch;
@@ -135,6 +135,11 @@ public final class OfflineRepair {
                 .withFeatures(before.features().with(0));
     }
 
+    /**
+     * As {@code StoppedHost.repair}, for a recovery to that generation of the cluster. The group then assigns
+     * higher replica ids than the repairs of earlier generations did, also those that this host has missed. A host that
+     * has deleted a replica refuses all ids up to that replica's.
+     */
     public void repair(RepairPlan plan, int generation) {
         GroupRecord group = host.groupRecord(plan.groupId());
         RepairPlan now = plan(group);
@@ -174,6 +179,10 @@ public final class OfflineRepair {
                 .withFeatures(sole.features());
     }
 
+    /**
+     * As {@code StoppedHost.reenable}, but these groups may still have other members. The caller must keep their local
+     * replicas from starting, with {@code ClusterGuard.mayStart}, until it has deleted or repaired them.
+     */
     public void reenable(Set<Long> keptStopped) {
         host.requireOpen();
         String key = RecordKeys.rollbackKey();

@@ -3,7 +3,6 @@ package io.flotilla.host.offline;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.RepairPlan;
-import io.flotilla.RunningPeer;
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HandshakeCodec;
 import io.flotilla.codec.Lane;
@@ -11,6 +10,7 @@ import io.flotilla.codec.StoredRecord.AddressRecord;
 import io.flotilla.engine.identity.AddressBook;
 import io.flotilla.engine.runtime.SystemClock;
 import io.flotilla.host.placement.StoredMetadata;
+import io.flotilla.internal.RunningPeer;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.spi.BadFrameException;
 import io.flotilla.spi.HandshakeRefusedException;
@@ -71,7 +71,9 @@ public final class PeerProbe {
     }
 
     /**
-     * Blocks until each known address of the wanted hosts has answered or failed, or the timeout has passed.
+     * Blocks until each known address of the wanted hosts has answered or failed, or the timeout has passed. Lists the
+     * peers by id, once for each different answer, also those that are unresponsive. Throws {@code InvalidRequest} if
+     * the transport cannot start, for example without its certificate.
      *
      * <p>A transport stops at the first address of a host that answers, and waits for one that hangs. But a copy of
      * the host may run at another address. So each address of a host gets its own transport, and all dial at once.

@@ -4,7 +4,7 @@ import io.flotilla.config.LeaderBalancing;
 import io.flotilla.host.balance.PreferredHosts;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
-import io.flotilla.model.MembershipEdit;
+import io.flotilla.model.internal.MembershipEdit;
 import io.flotilla.placement.ClusterView;
 import io.flotilla.placement.Move;
 import io.flotilla.placement.Placement;

@@ -3,7 +3,7 @@ package io.flotilla.host.placement;
 import io.flotilla.GroupState;
 import io.flotilla.host.bootstrap.BootstrapService;
 import io.flotilla.host.calls.Deadline;
-import io.flotilla.model.KnownStores;
+import io.flotilla.model.internal.KnownStores;
 import io.flotilla.placement.ClusterView;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.request.Futures;

@@ -12,7 +12,7 @@ import io.flotilla.host.replicas.SnapshotImport;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
-import io.flotilla.model.MembershipEdit;
+import io.flotilla.model.internal.MembershipEdit;
 import io.flotilla.request.Futures;
 import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.snapshot.SnapshotReader;

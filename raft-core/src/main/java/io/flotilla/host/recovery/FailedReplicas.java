@@ -2,8 +2,8 @@ package io.flotilla.host.recovery;
 
 import io.flotilla.codec.HostMessage;
 import io.flotilla.host.replicas.ReplicaCatalog;
-import io.flotilla.model.Message;
 import io.flotilla.model.ReplicaKey;
+import io.flotilla.model.internal.Message;
 import io.flotilla.raft.Repair;
 import io.flotilla.replica.ReplicaHandle;
 import java.time.Duration;

@@ -349,7 +349,7 @@ public final class Rebuilds {
         }
     }
 
-    /** Implements {@link io.flotilla.Groups#verifyState}. */
+    /** Implements {@link io.flotilla.host.HostGroups#verifyState}. */
     public CompletableFuture<Boolean> verifyState(long groupId, String hostId, Duration timeout) {
         return CopyVerifier.askHost(host.hostCalls(), groupId, hostId, timeout);
     }

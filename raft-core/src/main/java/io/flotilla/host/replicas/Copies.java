@@ -1,11 +1,11 @@
 package io.flotilla.host.replicas;
 
 import io.flotilla.engine.identity.PeerIncarnations;
-import io.flotilla.model.KnownStores;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.Membership;
 import io.flotilla.model.ReplicaKey;
+import io.flotilla.model.internal.KnownStores;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.replica.ReplicaHandle;

@@ -11,7 +11,7 @@ import io.flotilla.config.Limits;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.Membership;
-import io.flotilla.model.StorePoint;
+import io.flotilla.model.internal.StorePoint;
 import io.flotilla.testkit.CapturedTransport;
 import java.util.ArrayList;
 import java.util.List;

@@ -56,14 +56,14 @@ class CreateOnHostsTest {
         fleet.crash(4);
         assertThat(fleet.host(2).groups().recorded()).isEmpty();
 
-        fleet.until(() -> fleet.host(2).groups().hasActiveVoter(1));
+        fleet.until(() -> fleet.host(2).reads().hasActiveVoter(1));
         fleet.write(2);
     }
 
     @Test
     void repeatedCallCompletesWhileAnInitialMemberIsDown() {
         var unused = create(4, HOSTS);
-        fleet.until(() -> fleet.host(1).groups().hasActiveVoter(1));
+        fleet.until(() -> fleet.host(1).reads().hasActiveVoter(1));
         fleet.crash(4);
         fleet.crash(3);
 

@@ -97,7 +97,7 @@ class RepairTest {
     private void repair(String host, int generation) {
         ClusterId cluster = new ClusterId("0".repeat(16), generation, "1".repeat(16));
         try (StoppedHost stopped = stage.stopped(host)) {
-            stopped.plans().forEach(plan -> stopped.repair(plan, cluster));
+            stopped.plans().forEach(plan -> stopped.parts().repairs().repair(plan, cluster.generation()));
         }
     }
 

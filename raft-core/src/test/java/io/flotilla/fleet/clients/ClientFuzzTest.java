@@ -8,7 +8,7 @@ import io.flotilla.codec.FrameType;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostRequest.RequestPiece;
 import io.flotilla.codec.Piece;
-import io.flotilla.model.EntryKind;
+import io.flotilla.model.internal.EntryKind;
 import io.flotilla.sim.Quiet;
 import io.flotilla.testkit.TestFrames;
 import java.util.List;

@@ -16,7 +16,7 @@ import io.flotilla.codec.Piece;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.model.GroupFeatures;
-import io.flotilla.model.MembershipEdit;
+import io.flotilla.model.internal.MembershipEdit;
 import io.flotilla.sim.ClientProcess;
 import io.flotilla.testkit.TestFrames;
 import java.util.List;

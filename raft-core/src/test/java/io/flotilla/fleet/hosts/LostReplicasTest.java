@@ -87,7 +87,7 @@ class LostReplicasTest {
 
         fleet.stage.snapshots("h3").setFull(false);
         fleet.until(() -> isH3Ready(fleet), 120_000);
-        assertThat(fleet.host(3).groups().hasActiveVoter(1)).isTrue();
+        assertThat(fleet.host(3).reads().hasActiveVoter(1)).isTrue();
     }
 
     @Test
@@ -107,7 +107,7 @@ class LostReplicasTest {
         assertThat(fleet.stage.runUntil(() -> isH3Ready(fleet), 5_000)).isFalse();
         fleet.stage.snapshots("h3").setFull(false);
         fleet.until(() -> isH3Ready(fleet), 120_000);
-        assertThat(fleet.host(3).groups().hasActiveVoter(1)).isTrue();
+        assertThat(fleet.host(3).reads().hasActiveVoter(1)).isTrue();
     }
 
     @Test
@@ -165,7 +165,7 @@ class LostReplicasTest {
         wipeH3(fleet);
         assertH3StaysUnready(fleet);
         fleet.until(() -> isH3Ready(fleet), 60_000);
-        assertThat(fleet.host(3).groups().hasActiveVoter(1)).isTrue();
+        assertThat(fleet.host(3).reads().hasActiveVoter(1)).isTrue();
     }
 
     @Test

@@ -105,7 +105,7 @@ class ReadinessTest {
         fleet.stage.heal();
         setMaxMoves(8);
         fleet.until(() -> isReady(3), 60_000);
-        assertThat(fleet.host(3).groups().hasActiveVoter(1)).isTrue();
+        assertThat(fleet.host(3).reads().hasActiveVoter(1)).isTrue();
     }
 
     @Test
@@ -131,7 +131,7 @@ class ReadinessTest {
         fleet.until(
                 () -> {
                     assertThat(isReady(4)).as(fleet.host(4)::status).isTrue();
-                    return fleet.host(4).groups().hasActiveVoter(1);
+                    return fleet.host(4).reads().hasActiveVoter(1);
                 },
                 60_000);
     }

@@ -115,11 +115,12 @@ class GroupRegistryTest {
         }
         fleet.start(3);
 
-        fleet.until(() -> groups(3).hasActiveVoter(1));
+        fleet.until(() -> fleet.host(3).reads().hasActiveVoter(1));
         assertThat(fleet.count(3)).isEqualTo(1L);
         fleet.await(groups(3).create(2, TIMEOUT));
         fleet.restart(3);
-        fleet.until(() -> fleet.host(3).health().ready() && groups(3).hasActiveVoter(2));
+        fleet.until(
+                () -> fleet.host(3).health().ready() && fleet.host(3).reads().hasActiveVoter(2));
     }
 
     @Test
@@ -177,7 +178,7 @@ class GroupRegistryTest {
 
         fleet.failingToOpen.clear();
         fleet.start(5);
-        fleet.until(() -> groups(5).hasActiveVoter(1));
+        fleet.until(() -> fleet.host(5).reads().hasActiveVoter(1));
         fleet.write(1);
         assertThat(fleet.count(5)).isEqualTo(1L);
     }
@@ -309,7 +310,7 @@ class GroupRegistryTest {
 
     private void awaitThreeVoters(long group) {
         fleet.until(() -> fleet.stage.hosts().values().stream()
-                        .filter(host -> host.groups().hasActiveVoter(group))
+                        .filter(host -> host.reads().hasActiveVoter(group))
                         .count()
                 == 3);
     }
@@ -503,7 +504,7 @@ class GroupRegistryTest {
         assertThat(state(1)).isEqualTo(GroupState.ACTIVE);
         groups(5).startAll(group -> fleet.factory("h5", group));
         fleet.await(created);
-        fleet.until(() -> groups(4).hasActiveVoter(1));
+        fleet.until(() -> fleet.host(4).reads().hasActiveVoter(1));
         assertThat(fleet.count(4)).isEqualTo(1L);
     }
 
@@ -562,7 +563,8 @@ class GroupRegistryTest {
         fleet.start(1);
         fleet.stage.runFor(9_000);
 
-        assertThat(IntStream.rangeClosed(3, 5)).allMatch(host -> groups(host).hasActiveVoter(1));
+        assertThat(IntStream.rangeClosed(3, 5))
+                .allMatch(host -> fleet.host(host).reads().hasActiveVoter(1));
         assertThat(fleet.count(3)).isEqualTo(1L);
     }
 }

@@ -40,9 +40,9 @@ class FacadesTest {
         Groups groups = fleet.host(1).groups();
         assertThat(fleet.await(groups.removeMember(1, "h3", TIMEOUT)).voters().values())
                 .containsExactly("h1", "h2");
-        assertThat(groups.hasActiveVoter(1)).isTrue();
+        assertThat(fleet.host(1).reads().hasActiveVoter(1)).isTrue();
         fleet.await(groups.stopReplica(1));
-        assertThat(groups.hasActiveVoter(1)).isFalse();
+        assertThat(fleet.host(1).reads().hasActiveVoter(1)).isFalse();
     }
 
     @Test

@@ -94,7 +94,7 @@ class FailureDuringInstallTest {
         fleet.stage.runFor(7_000);
         fleet.crash(3);
         try (StoppedHost stopped = fleet.stage.stopped("h3")) {
-            stopped.reenable(Set.of(1L));
+            stopped.parts().repairs().reenable(Set.of(1L));
         }
         fleet.stage.start("h3");
 

@@ -7,7 +7,7 @@ import static io.flotilla.sim.check.FactsDriver.commands;
 import static io.flotilla.sim.check.FactsDriver.empty;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.Message;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

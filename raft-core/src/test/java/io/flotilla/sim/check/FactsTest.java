@@ -8,7 +8,7 @@ import static io.flotilla.sim.check.FactsDriver.hashOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.codec.FrameType;
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.Message;
 import io.flotilla.sim.Setting;
 import io.flotilla.sim.Shape;
 import io.flotilla.sim.World;

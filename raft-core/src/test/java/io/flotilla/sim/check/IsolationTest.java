@@ -6,7 +6,7 @@ import static io.flotilla.sim.check.FactsDriver.breaks;
 import static io.flotilla.sim.check.FactsDriver.heartbeat;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.Message;
 import org.junit.jupiter.api.Test;
 
 /** {@link Isolation}, and the checks in {@link Facts} of a message's sender. */

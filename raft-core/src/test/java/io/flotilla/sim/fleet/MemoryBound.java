@@ -1,7 +1,7 @@
 package io.flotilla.sim.fleet;
 
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.Message;
 import io.flotilla.sim.check.Invariant;
 import java.util.List;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package io.flotilla.sim.fleet;
 
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.EntryKind;
 import io.flotilla.model.LogWrite;
+import io.flotilla.model.internal.EntryKind;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 

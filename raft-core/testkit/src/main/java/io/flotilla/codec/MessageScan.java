@@ -1,6 +1,6 @@
 package io.flotilla.codec;
 
-import io.flotilla.model.MessageKind;
+import io.flotilla.model.internal.MessageKind;
 import io.flotilla.spi.BadFrameException;
 import java.nio.ByteOrder;
 import org.agrona.DirectBuffer;

@@ -1,5 +1,5 @@
 /**
- * A linearizability checker for client histories, with their file format, a strict reader, and the command
+ * Internal: a linearizability checker for client histories, with their file format, a strict reader, and the command
  * {@code examples/check-history}.
  *
  * <pre>

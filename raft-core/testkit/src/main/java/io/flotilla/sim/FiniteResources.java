@@ -3,7 +3,12 @@ package io.flotilla.sim;
 import java.util.EnumSet;
 import java.util.stream.Collectors;
 
-/** Draws the speed of a world's links, disks and state machines, and its steady load. */
+/**
+ * Draws the speed of a world's links, disks and state machines, and its steady load.
+ *
+ * @hidden
+ */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public final class FiniteResources {
     /** The election timeout is at least this many times the duration of a vote, as the manual requires. */
     private static final int VOTES_PER_ELECTION_TIMEOUT = 4;

@@ -10,7 +10,12 @@ import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.ObjLongConsumer;
 
-/** The disks of one host's state machines, which outlive its processes, and their pending faults. */
+/**
+ * The disks of one host's state machines, which outlive its processes, and their pending faults.
+ *
+ * @hidden
+ */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public final class HostMachines {
     private final BooleanSupplier full;
     /** Receives the group of a failure, and the delay until the process restarts. */

@@ -1,6 +1,11 @@
 package io.flotilla.sim;
 
-/** The one-way network path between two hosts, and its current faults. Each timed fault ends by itself. */
+/**
+ * The one-way network path between two hosts, and its current faults. Each timed fault ends by itself.
+ *
+ * @hidden
+ */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public final class Link {
     long cutUntilNs;
     long clogUntilNs;

@@ -11,7 +11,12 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The links between all hosts, and their listening endpoints. Frames travel as bytes. */
+/**
+ * The links between all hosts, and their listening endpoints. Frames travel as bytes.
+ *
+ * @hidden
+ */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public final class Network {
     private static final long BYTES_PER_KBIT = 125;
 

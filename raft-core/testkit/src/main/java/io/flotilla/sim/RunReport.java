@@ -10,6 +10,8 @@ package io.flotilla.sim;
  * @param operations the successful client operations
  * @param judged false if the linearizability check was too expensive to finish
  * @param hash over all events and their order
+ * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public record RunReport(
         long seed, long events, long faults, long virtualNs, long operations, boolean judged, long hash) {}

@@ -1,6 +1,11 @@
 package io.flotilla.sim;
 
-/** A scheduled event. Events at the same time run in the order in which they were scheduled. */
+/**
+ * A scheduled event. Events at the same time run in the order in which they were scheduled.
+ *
+ * @hidden
+ */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public abstract class SimEvent {
     long atNs;
     long sequence;

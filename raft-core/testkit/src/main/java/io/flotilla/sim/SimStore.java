@@ -7,7 +7,7 @@ import io.flotilla.codec.StoredRecord;
 import io.flotilla.model.CorruptBlockException;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.ReplicaKey;
-import io.flotilla.model.StorePoint;
+import io.flotilla.model.internal.StorePoint;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.spi.BadFrameException;
 import io.flotilla.spi.LogDb;
@@ -34,7 +34,12 @@ import java.util.function.UnaryOperator;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** Wraps a simulated host's log store, to count and observe its operations and inject failures. */
+/**
+ * Wraps a simulated host's log store, to count and observe its operations and inject failures.
+ *
+ * @hidden
+ */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public final class SimStore implements LogDb {
     private static final long SEEDS_APART = 1_000_003;
     /** The key prefix of the records of peers' store incarnations. */

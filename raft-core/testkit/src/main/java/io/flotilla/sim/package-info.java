@@ -1,6 +1,6 @@
 /**
- * A deterministic simulator. It runs production NodeHosts on one thread, with virtual time, network and disks, from
- * one seed. {@link io.flotilla.sim.Simulation} runs a {@link io.flotilla.sim.Scenario} in a {@link
+ * API: a deterministic simulator. It runs production NodeHosts on one thread, with virtual time, network and disks,
+ * from one seed. {@link io.flotilla.sim.Simulation} runs a {@link io.flotilla.sim.Scenario} in a {@link
  * io.flotilla.sim.World}.
  *
  * <p>To add a fault, add a class in {@code io.flotilla.sim.fault} and list it in {@code Faults}. To add an invariant,

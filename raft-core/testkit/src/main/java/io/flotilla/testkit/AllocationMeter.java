@@ -5,7 +5,10 @@ import java.lang.management.ManagementFactory;
 
 /**
  * Measures a decoder's allocation, which must be bounded by the size of its input, whatever lengths the input claims.
+ *
+ * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public final class AllocationMeter {
     /** The allowance for an exception with its stack trace, and similar fixed costs. */
     private static final long FREE_BYTES = 256 * 1024;

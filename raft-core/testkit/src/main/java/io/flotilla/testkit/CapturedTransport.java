@@ -8,7 +8,12 @@ import io.flotilla.spi.TransportListener;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A transport without a network. It sends nothing, and keeps its listener, which tests can call. Thread safe. */
+/**
+ * A transport without a network. It sends nothing, and keeps its listener, which tests can call. Thread safe.
+ *
+ * @hidden
+ */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public class CapturedTransport implements Transport {
     private volatile @Nullable TransportListener listener;
 

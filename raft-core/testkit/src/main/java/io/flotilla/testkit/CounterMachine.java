@@ -13,7 +13,12 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.List;
 
-/** Counts commands and hashes their bytes and order: two replicas that applied the same have the same state. */
+/**
+ * Counts commands and hashes their bytes and order: two replicas that applied the same have the same state.
+ *
+ * @hidden
+ */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public final class CounterMachine implements StateMachine {
     private long count;
     private long hash;

@@ -2,7 +2,12 @@ package io.flotilla.testkit;
 
 import java.util.Arrays;
 
-/** Lets a fuzzer start from a valid encoding. */
+/**
+ * Lets a fuzzer start from a valid encoding.
+ *
+ * @hidden
+ */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public final class Damage {
     private Damage() {}
 

@@ -14,7 +14,12 @@ import java.util.List;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
-/** Passes every call to another log store. A subclass overrides the calls that it delays, observes or breaks. */
+/**
+ * Passes every call to another log store. A subclass overrides the calls that it delays, observes or breaks.
+ *
+ * @hidden
+ */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public abstract class ForwardingLogDb implements LogDb {
     private final LogDb store;
 

@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>All methods from any thread.
+ *
+ * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public final class InMemoryDisk implements LogDisk {
     /** The effect of a failed save on the disk. */
     public enum FailedSave {

@@ -15,7 +15,12 @@ import java.util.List;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
-/** A log store in memory, opened and made to fail by its {@link InMemoryDisk}. */
+/**
+ * A log store in memory, opened and made to fail by its {@link InMemoryDisk}.
+ *
+ * @hidden
+ */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public final class InMemoryLogDb implements LogDb {
     private final InMemoryDisk disk;
     private final List<RecoveredLog> recovered;

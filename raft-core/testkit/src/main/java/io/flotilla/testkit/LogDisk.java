@@ -7,7 +7,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The disk under a log store, as a simulation holds it in its hand: it stays while processes come and go, and fails on
  * command.
+ *
+ * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public interface LogDisk {
     /** Opens the store on this disk. It must not be open already. */
     LogDb open() throws LogDbException;

@@ -1,20 +1,25 @@
 package io.flotilla.testkit;
 
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.EntryBlockBuilder;
-import io.flotilla.model.EntryCursor;
-import io.flotilla.model.EntryKind;
 import io.flotilla.model.HardState;
 import io.flotilla.model.LogStart;
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.ReplicaKey;
+import io.flotilla.model.internal.EntryBlockBuilder;
+import io.flotilla.model.internal.EntryCursor;
+import io.flotilla.model.internal.EntryKind;
 import io.flotilla.spi.WriteBatch;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Short words for tests that write and compare logs. */
+/**
+ * Short words for tests that write and compare logs.
+ *
+ * @hidden
+ */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public final class Logs {
     private Logs() {}
 

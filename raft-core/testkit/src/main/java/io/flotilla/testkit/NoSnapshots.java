@@ -10,7 +10,12 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.List;
 
-/** State machines of each kind, for tests that take no snapshots. Their snapshot methods throw. */
+/**
+ * State machines of each kind, for tests that take no snapshots. Their snapshot methods throw.
+ *
+ * @hidden
+ */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public final class NoSnapshots {
     private NoSnapshots() {}
 

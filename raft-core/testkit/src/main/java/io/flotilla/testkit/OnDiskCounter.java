@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Counts and hashes commands, on a simulated disk that outlives it. A new instance for the same replica finds the
  * synced state; the rest is lost, as in a crash. Lookups are those of {@link CounterMachine}.
+ *
+ * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public final class OnDiskCounter implements NoSnapshots.OnDisk {
     /** The disks of all replicas of a test, by {@code group:replica}. */
     public static final class Disks {

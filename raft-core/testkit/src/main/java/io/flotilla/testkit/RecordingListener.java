@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The listener of one host. It checks the deployment and the host ids of handshakes, and records all events. Thread
  * safe.
+ *
+ * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public class RecordingListener implements TransportListener {
     /** A frame that arrived. */
     @SuppressWarnings("ArrayRecordComponent") // only read

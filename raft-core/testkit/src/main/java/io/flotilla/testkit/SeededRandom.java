@@ -2,7 +2,12 @@ package io.flotilla.testkit;
 
 import io.flotilla.spi.RandomSource;
 
-/** Random numbers that a seed repeats (SplitMix64). */
+/**
+ * Random numbers that a seed repeats (SplitMix64).
+ *
+ * @hidden
+ */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public final class SeededRandom implements RandomSource {
     private static final long GAMMA = 0x9E3779B97F4A7C15L;
 

@@ -11,7 +11,10 @@ import java.util.TreeMap;
 /**
  * A host's snapshots across restarts: the test's handle on a {@link SnapshotStorage} in memory. A {@link #crash} loses
  * uncommitted files. The disk can be full, fail, and flip bits. Thread safe.
+ *
+ * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public final class SnapshotDisk {
     private final TreeMap<String, byte[]> files = new TreeMap<>();
     private long lives;

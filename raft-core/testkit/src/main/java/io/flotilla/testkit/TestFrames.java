@@ -7,7 +7,12 @@ import io.flotilla.spi.FrameParts;
 import java.nio.ByteOrder;
 import org.agrona.concurrent.UnsafeBuffer;
 
-/** Frames with any payload, for tests of transports, which do not look inside. */
+/**
+ * Frames with any payload, for tests of transports, which do not look inside.
+ *
+ * @hidden
+ */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public final class TestFrames {
     private TestFrames() {}
 

@@ -1,4 +1,4 @@
-/** State machines that keep their state in RocksDB. Start with {@link io.flotilla.rocksdb.RocksDbStores}. */
+/** API: state machines that keep their state in RocksDB. Start with {@link io.flotilla.rocksdb.RocksDbStores}. */
 @NullMarked
 package io.flotilla.rocksdb;
 

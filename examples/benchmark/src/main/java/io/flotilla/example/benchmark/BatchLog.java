@@ -1,8 +1,8 @@
 package io.flotilla.example.benchmark;
 
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.EntryCursor;
 import io.flotilla.model.LogWrite;
+import io.flotilla.model.internal.EntryCursor;
 import io.flotilla.spi.WriteBatch;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

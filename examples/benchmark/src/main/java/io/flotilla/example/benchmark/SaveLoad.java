@@ -1,10 +1,10 @@
 package io.flotilla.example.benchmark;
 
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.EntryBlockBuilder;
-import io.flotilla.model.EntryKind;
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.ReplicaKey;
+import io.flotilla.model.internal.EntryBlockBuilder;
+import io.flotilla.model.internal.EntryKind;
 import io.flotilla.spi.WriteBatch;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
-import io.flotilla.transport.CertificateNames;
+import io.flotilla.transport.internal.CertificateNames;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

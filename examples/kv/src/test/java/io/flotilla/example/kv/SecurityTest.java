@@ -17,7 +17,7 @@ import io.flotilla.example.kv.security.NodeHttpClient;
 import io.flotilla.example.kv.thrift.Events;
 import io.flotilla.example.kv.thrift.Op;
 import io.flotilla.example.kv.thrift.OpKind;
-import io.flotilla.transport.TlsCredentials;
+import io.flotilla.transport.internal.TlsCredentials;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;

@@ -1,6 +1,6 @@
 /**
- * Routes calls to the owners of their keys. It runs on the caller's thread, in callbacks and in the scheduler's tasks,
- * and never blocks. It needs neither RocksDB nor the server.
+ * Internal: routes calls to the owners of their keys. It runs on the caller's thread, in callbacks and in the
+ * scheduler's tasks, and never blocks. It needs neither RocksDB nor the server.
  *
  * <p>Invariant: a command goes to another group only after a refusal, or the outcome {@code NOT_APPLIED}.
  *

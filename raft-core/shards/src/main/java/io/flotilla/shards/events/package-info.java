@@ -1,6 +1,6 @@
 /**
- * Delivers stored events to the application's sink. The relay runs on leaders, in the scheduler's tasks and in
- * callbacks. Only the sink's own threads may block.
+ * Internal: delivers stored events to the application's sink. The relay runs on leaders, in the scheduler's tasks and
+ * in callbacks. Only the sink's own threads may block.
  *
  * <p>Invariant: an event is deleted only after the sink has accepted it.
  *

@@ -2,7 +2,6 @@ package io.flotilla.shards.format;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.flotilla.shards.ShardItem;
 import java.util.Arrays;
 
 /**

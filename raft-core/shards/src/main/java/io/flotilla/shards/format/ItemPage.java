@@ -1,6 +1,5 @@
 package io.flotilla.shards.format;
 
-import io.flotilla.shards.ShardItem;
 import java.util.ArrayList;
 import java.util.List;
 

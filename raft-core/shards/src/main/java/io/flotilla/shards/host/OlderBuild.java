@@ -4,7 +4,6 @@ import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.NodeHost;
 import io.flotilla.ReplicaRole;
-import io.flotilla.request.LeaderCalls;
 import io.flotilla.shards.ShardScheduler;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -100,7 +99,7 @@ public final class OlderBuild {
         if (voter == null && successor.awaitsAnswer) {
             return;
         }
-        ((LeaderCalls.Host) open.groups()).leadership().setOutdated(group, voter != null);
+        open.hooks().leadership().setOutdated(group, voter != null);
         if (voter == null) {
             met.clear();
             peers.watch(this, false);

@@ -3,7 +3,6 @@ package io.flotilla.shards.host;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.flotilla.NodeHost;
-import io.flotilla.request.LeaderCalls;
 import io.flotilla.shards.ShardScheduler;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.Wire;
@@ -118,7 +117,7 @@ public final class PeerBuilds {
             Wire.Reader in = new Wire.Reader(request);
             in.unsignedByte();
             Wire.Writer out = new Wire.Writer(FORMAT)
-                    .numbers(((LeaderCalls.Host) open.groups()).leadership().groupsThatItCanLead())
+                    .numbers(open.hooks().leadership().groupsThatItCanLead())
                     .number(ownDigest);
             if (in.number() != ownDigest) {
                 own.writeTo(out);

@@ -20,7 +20,7 @@ public final class WrongBuild {
         this.scheduler = scheduler;
         // The task repeats the call until the replica has started.
         this.declining = new LeaderTask(scheduler, () -> {
-            host.get().groups().declineLeadership(group);
+            host.get().hooks().declineLeadership(group);
             return CompletableFuture.completedFuture(LeaderTask.IDLE);
         });
     }

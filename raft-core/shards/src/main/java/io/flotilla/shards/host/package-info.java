@@ -1,6 +1,6 @@
 /**
- * Connects the shards to a host: the checks of clients' requests, health, and the tasks of each replica. The checks run
- * on the gateway's threads, and health on any thread; nothing blocks.
+ * Internal: connects the shards to a host: the checks of clients' requests, health, and the tasks of each replica. The
+ * checks run on the gateway's threads, and health on any thread; nothing blocks.
  *
  * <p>Invariant: no client can send a step of a move, or any other internal command.
  *

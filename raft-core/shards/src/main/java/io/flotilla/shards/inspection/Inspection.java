@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.rocksdb.WriteView;
-import io.flotilla.shards.ShardItem;
 import io.flotilla.shards.format.BacklogQuery;
 import io.flotilla.shards.format.ItemPage;
 import io.flotilla.shards.format.Origin;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.RowKeys;
+import io.flotilla.shards.format.ShardItem;
 import io.flotilla.shards.format.Wire;
 import io.flotilla.shards.partition.CallWatch;
 import io.flotilla.shards.partition.EventTable;

@@ -1,5 +1,5 @@
 /**
- * Answers an operator's queries about a key or a backlog. It runs on the thread of the lookup that calls it.
+ * Internal: answers an operator's queries about a key or a backlog. It runs on the thread of the lookup that calls it.
  *
  * <p>Invariant: nothing here changes a row.
  *

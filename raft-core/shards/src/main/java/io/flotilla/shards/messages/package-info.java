@@ -1,6 +1,6 @@
 /**
- * Carries messages from the groups of their senders to those of their receivers. It runs on the senders' leaders, in
- * the scheduler's tasks and in callbacks, and never blocks.
+ * Internal: carries messages from the groups of their senders to those of their receivers. It runs on the senders'
+ * leaders, in the scheduler's tasks and in callbacks, and never blocks.
  *
  * <p>Invariant: a page has only the items of one linearizable read, and the receiver's state was recorded before that
  * read. {@code Inbox} has the safety argument.

@@ -2,10 +2,10 @@ package io.flotilla.shards.partition;
 
 import io.flotilla.shards.PartitionMachine;
 import io.flotilla.shards.PartitionReader;
-import io.flotilla.shards.ShardItem;
 import io.flotilla.shards.format.BusyKeys;
 import io.flotilla.shards.format.Delivery;
 import io.flotilla.shards.format.RowKeys;
+import io.flotilla.shards.format.ShardItem;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.List;

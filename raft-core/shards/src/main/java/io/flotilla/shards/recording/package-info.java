@@ -1,6 +1,6 @@
 /**
- * Runs the application on a group's leader, and records what it reads and does. Preparing runs in the replica's apply
- * task. A slow handler keeps that thread, and a watchdog in the scheduler's tasks ends its batch.
+ * Internal: runs the application on a group's leader, and records what it reads and does. Preparing runs in the
+ * replica's apply task. A slow handler keeps that thread, and a watchdog in the scheduler's tasks ends its batch.
  *
  * <p>Invariant: nothing here decides what an entry does. {@link io.flotilla.shards.partition.Replays} checks each
  * recording again.

@@ -45,7 +45,7 @@ record Census(
     static CompletableFuture<Census> take(NodeHost host, ShardCalls calls) {
         Registry registry = new Registry(host, calls);
         return registry.repairs()
-                .thenCompose(repairs -> host.groups()
+                .thenCompose(repairs -> host.hooks()
                         .listAll(calls.timeout())
                         .thenCompose(groups -> host.placement()
                                 .observe(calls.timeout())

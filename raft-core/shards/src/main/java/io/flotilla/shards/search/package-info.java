@@ -1,5 +1,6 @@
 /**
- * Reads pages of keys: listings, and searches of the index. It runs on the thread of the lookup that calls it.
+ * Internal: reads pages of keys: listings, and searches of the index. It runs on the thread of the lookup that calls
+ * it.
  *
  * <p>Invariant: a page has only keys of the hashes that the group owns, and changes no row.
  *

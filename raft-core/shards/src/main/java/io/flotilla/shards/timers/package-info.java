@@ -1,6 +1,6 @@
 /**
- * Fires the timers of partitions, and expires request ids. It runs on the thread of the update or the preparation that
- * calls it.
+ * Internal: fires the timers of partitions, and expires request ids. It runs on the thread of the update or the
+ * preparation that calls it.
  *
  * <p>Invariant: a timer fires only if it is stored, and its deadline is not after the entry's time.
  *

@@ -73,6 +73,6 @@ final class Growth {
     }
 
     private boolean votesInAllGroups(String hostId) {
-        return groups.stream().allMatch(episode.stage.host(hostId).groups()::hasActiveVoter);
+        return groups.stream().allMatch(episode.stage.host(hostId).reads()::hasActiveVoter);
     }
 }

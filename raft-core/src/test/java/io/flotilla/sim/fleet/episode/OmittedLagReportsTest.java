@@ -6,7 +6,7 @@ import io.flotilla.Routing;
 import io.flotilla.codec.FrameCodec;
 import io.flotilla.codec.FrameType;
 import io.flotilla.codec.MessageDecoder;
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.Message;
 import io.flotilla.sim.run.FaultyTransport;
 import io.flotilla.spi.BadFrameException;
 import io.flotilla.spi.FrameParts;

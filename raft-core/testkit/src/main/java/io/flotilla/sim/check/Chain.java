@@ -2,9 +2,9 @@ package io.flotilla.sim.check;
 
 import io.flotilla.codec.MembershipCodec;
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.EntryCursor;
-import io.flotilla.model.EntryKind;
 import io.flotilla.model.LogStart;
+import io.flotilla.model.internal.EntryCursor;
+import io.flotilla.model.internal.EntryKind;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
  * A log as a hash chain. For each index it has the term, a hash of the command (0 for other entries), and a hash of
  * the prefix, so two logs that agree at an index agree up to it. It also has the memberships. It is never compacted.
  * Not thread safe.
+ *
+ * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public final class Chain {
     private static final long PRIME = 0x9E3779B97F4A7C15L;
 

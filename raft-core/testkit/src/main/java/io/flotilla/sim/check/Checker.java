@@ -11,7 +11,10 @@ import io.flotilla.spi.RecoveredLog;
 /**
  * Checks an invariant. It implements the nested interfaces for the events that it needs, and calls {@link
  * World#violated} on a failure.
+ *
+ * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public interface Checker {
     /** A message leaves its host. */
     interface OnSend extends Checker {

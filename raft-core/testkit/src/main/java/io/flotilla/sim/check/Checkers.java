@@ -16,7 +16,10 @@ import java.util.List;
  * <p>An {@link Invariant} either has a class here, or is checked where the fact is observed: in {@code SimStore},
  * {@code SimAgents} and {@code Clients}, or during recovery in {@code Liveness} and {@code IdleCheck}. {@link
  * SessionModel} extends the checks to sessions.
+ *
+ * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public final class Checkers {
     private final World world;
     private final Checker.OnSend[] onSend;

@@ -1,9 +1,9 @@
 package io.flotilla.sim.check;
 
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.EntryKind;
 import io.flotilla.model.LogStart;
 import io.flotilla.model.Membership;
+import io.flotilla.model.internal.EntryKind;
 import io.flotilla.sim.SimHost;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -15,7 +15,12 @@ import java.util.function.Predicate;
 import org.agrona.collections.Long2LongHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** The externally observed state of one history of a group: see {@link GroupHistories}. */
+/**
+ * The externally observed state of one history of a group: see {@link GroupHistories}.
+ *
+ * @hidden
+ */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public final class GroupFacts {
     final long id;
     /** All replicas ever seen, by id. A lost replica keeps its last known state. */

@@ -10,7 +10,12 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.function.LongPredicate;
 
-/** A membership and the index of its entry. It computes majorities independently of the engine. Immutable. */
+/**
+ * A membership and the index of its entry. It computes majorities independently of the engine. Immutable.
+ *
+ * @hidden
+ */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public final class Members {
     private final long index;
     private final Membership membership;

@@ -1,8 +1,8 @@
 package io.flotilla.sim.check;
 
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.EntryKind;
 import io.flotilla.model.Membership;
+import io.flotilla.model.internal.EntryKind;
 import io.flotilla.sim.Violation;
 import io.flotilla.sim.World;
 import java.util.Set;

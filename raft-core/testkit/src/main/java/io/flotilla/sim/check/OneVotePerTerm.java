@@ -1,7 +1,7 @@
 package io.flotilla.sim.check;
 
 import io.flotilla.codec.MessageScan;
-import io.flotilla.model.MessageKind;
+import io.flotilla.model.internal.MessageKind;
 import io.flotilla.sim.World;
 
 /** {@link Invariant#ONE_VOTE}: every vote of a replica in a term, sent or on disk, names the same candidate. */

@@ -2,7 +2,12 @@ package io.flotilla.sim.check;
 
 import org.agrona.collections.Long2LongHashMap;
 
-/** The externally observed state of one replica. */
+/**
+ * The externally observed state of one replica.
+ *
+ * @hidden
+ */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public final class ReplicaFacts {
     final long id;
     /** Index of the host that holds it, from 0. */

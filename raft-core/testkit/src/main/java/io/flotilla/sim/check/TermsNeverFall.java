@@ -1,7 +1,7 @@
 package io.flotilla.sim.check;
 
 import io.flotilla.codec.MessageScan;
-import io.flotilla.model.MessageKind;
+import io.flotilla.model.internal.MessageKind;
 import io.flotilla.sim.World;
 
 /**

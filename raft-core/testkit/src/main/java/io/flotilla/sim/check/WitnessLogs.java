@@ -1,7 +1,7 @@
 package io.flotilla.sim.check;
 
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.EntryKind;
+import io.flotilla.model.internal.EntryKind;
 import io.flotilla.sim.World;
 
 /**

@@ -2,9 +2,9 @@ package io.flotilla.sim.check;
 
 import io.flotilla.codec.MessageScan;
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.EntryCursor;
-import io.flotilla.model.EntryKind;
 import io.flotilla.model.LogStart;
+import io.flotilla.model.internal.EntryCursor;
+import io.flotilla.model.internal.EntryKind;
 import io.flotilla.sim.Violation;
 import io.flotilla.sim.World;
 import io.flotilla.sim.work.Operation;

@@ -1,5 +1,5 @@
 /**
- * The invariant checkers. {@link io.flotilla.sim.check.Invariant} lists the invariants, and {@link
+ * API: the invariant checkers. {@link io.flotilla.sim.check.Invariant} lists the invariants, and {@link
  * io.flotilla.sim.check.Checkers} has a class for most of them.
  */
 @NullMarked

@@ -1,6 +1,6 @@
 /**
- * The kinds of fault. Each is a class, or a constant in {@code HostFaults}, {@code LinkFaults} or {@code MemberFaults}.
- * {@link io.flotilla.sim.fault.Faults} lists them all.
+ * Internal: the kinds of fault. Each is a class, or a constant in {@code HostFaults}, {@code LinkFaults} or {@code
+ * MemberFaults}. {@link io.flotilla.sim.fault.Faults} lists them all.
  */
 @NullMarked
 package io.flotilla.sim.fault;

@@ -4,7 +4,7 @@ import io.flotilla.codec.FrameCodec;
 import io.flotilla.codec.FrameType;
 import io.flotilla.codec.FrameWriter;
 import io.flotilla.codec.MessageDecoder;
-import io.flotilla.model.Message;
+import io.flotilla.model.internal.Message;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.BadFrameException;
 import io.flotilla.spi.FrameParts;

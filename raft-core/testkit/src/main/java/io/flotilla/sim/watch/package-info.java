@@ -1,4 +1,4 @@
-/** Periodic checks of each running host's status, by a simulated operator. */
+/** Internal: periodic checks of each running host's status, by a simulated operator. */
 @NullMarked
 package io.flotilla.sim.watch;
 

@@ -1,4 +1,4 @@
-/** The simulated application: clients, workloads and state machines. */
+/** API: the simulated application: clients, workloads and state machines. */
 @NullMarked
 package io.flotilla.sim.work;
 

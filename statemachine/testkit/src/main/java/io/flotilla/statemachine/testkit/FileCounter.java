@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
  * A directory state machine in plain Java, for tests of the library. It counts its commands, and answers every query
  * with the count. Like a log-structured database, it writes immutable segments and a manifest that names them, and it
  * changes its directory when it opens it. A segment that is missing or has other bytes fails the start.
+ *
+ * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
 public class FileCounter implements DirectoryStateMachine {
     private static final String MANIFEST = "MANIFEST";
     private static final int KEPT_SEGMENTS = 3;

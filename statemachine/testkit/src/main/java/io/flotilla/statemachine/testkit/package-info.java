@@ -1,4 +1,6 @@
-/** Tests a state machine without the engine: extend {@link io.flotilla.statemachine.testkit.StateMachineContract}. */
+/**
+ * API: tests a state machine without the engine: extend {@link io.flotilla.statemachine.testkit.StateMachineContract}.
+ */
 @NullMarked
 package io.flotilla.statemachine.testkit;
 

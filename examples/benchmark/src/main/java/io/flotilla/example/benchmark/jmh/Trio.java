@@ -1,15 +1,15 @@
 package io.flotilla.example.benchmark.jmh;
 
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.EntryBlockBuilder;
-import io.flotilla.model.EntryKind;
 import io.flotilla.model.HardState;
-import io.flotilla.model.LocalInput;
 import io.flotilla.model.Membership;
-import io.flotilla.model.Message;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.model.TermRuns;
-import io.flotilla.model.Update;
+import io.flotilla.model.internal.EntryBlockBuilder;
+import io.flotilla.model.internal.EntryKind;
+import io.flotilla.model.internal.LocalInput;
+import io.flotilla.model.internal.Message;
+import io.flotilla.model.internal.Update;
 import io.flotilla.raft.InitialState;
 import io.flotilla.raft.RaftConfig;
 import io.flotilla.raft.RaftNode;

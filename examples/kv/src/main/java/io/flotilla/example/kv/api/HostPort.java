@@ -1,6 +1,6 @@
 package io.flotilla.example.kv.api;
 
-import io.flotilla.model.AdvertisedAddress;
+import io.flotilla.model.internal.AdvertisedAddress;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 

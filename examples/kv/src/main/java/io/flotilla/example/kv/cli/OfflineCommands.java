@@ -79,7 +79,7 @@ final class OfflineCommands {
             replicas.forEach(each -> table.row(
                     each.group, each.lastTerm, each.lastIndex, each.appliedIndex, String.join(",", each.members)));
             KvStore.Usage state = store.usage();
-            long logBytes = host.storeInfo().fileBytes();
+            long logBytes = host.parts().logs().storeInfo().fileBytes();
             print(
                     Map.of(
                             "node",

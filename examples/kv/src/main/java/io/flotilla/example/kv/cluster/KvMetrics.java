@@ -3,7 +3,7 @@ package io.flotilla.example.kv.cluster;
 import io.flotilla.example.kv.store.KvStore;
 import io.flotilla.example.kv.watch.WatchHub;
 import io.flotilla.micrometer.FlotillaMetrics;
-import io.flotilla.micrometer.ProcessMetrics;
+import io.flotilla.micrometer.internal.ProcessMetrics;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Timer;

@@ -2,7 +2,7 @@ package io.flotilla.example.kv.config;
 
 import io.flotilla.example.kv.api.HostPort;
 import io.flotilla.example.kv.api.KeyGroups;
-import io.flotilla.model.AdvertisedAddress;
+import io.flotilla.model.internal.AdvertisedAddress;
 import java.nio.file.Path;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;

@@ -7,7 +7,7 @@ import io.flotilla.example.kv.security.WatchGuard;
 import io.flotilla.example.kv.server.ClientConnection;
 import io.flotilla.example.kv.server.ConnectionLimit;
 import io.flotilla.example.kv.server.TimeoutHandler;
-import io.flotilla.transport.DirectMemory;
+import io.flotilla.transport.internal.DirectMemory;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelHandlerContext;

@@ -8,7 +8,7 @@ import io.flotilla.example.kv.security.PortSecurity;
 import io.flotilla.example.kv.server.Listener;
 import io.flotilla.example.kv.server.RequestQueue;
 import io.flotilla.example.kv.server.TimeoutHandler;
-import io.flotilla.transport.DirectMemory;
+import io.flotilla.transport.internal.DirectMemory;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.ChannelPipeline;
 import java.io.IOException;

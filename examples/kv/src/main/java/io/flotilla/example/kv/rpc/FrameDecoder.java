@@ -1,6 +1,6 @@
 package io.flotilla.example.kv.rpc;
 
-import io.flotilla.transport.DirectMemory;
+import io.flotilla.transport.internal.DirectMemory;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;

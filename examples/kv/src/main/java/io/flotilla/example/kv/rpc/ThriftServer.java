@@ -7,7 +7,7 @@ import io.flotilla.example.kv.server.Listener;
 import io.flotilla.example.kv.server.RequestQueue;
 import io.flotilla.example.kv.server.ServerTls;
 import io.flotilla.example.kv.server.TimeoutHandler;
-import io.flotilla.transport.DirectMemory;
+import io.flotilla.transport.internal.DirectMemory;
 import io.netty.channel.ChannelPipeline;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -1,6 +1,6 @@
 package io.flotilla.example.kv.security;
 
-import io.flotilla.transport.CertificateNames;
+import io.flotilla.transport.internal.CertificateNames;
 import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;

@@ -1,7 +1,7 @@
 package io.flotilla.example.kv.security;
 
 import io.flotilla.example.kv.api.HostPort;
-import io.flotilla.transport.CertificateNames;
+import io.flotilla.transport.internal.CertificateNames;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;

@@ -2,7 +2,7 @@ package io.flotilla.example.kv.server;
 
 import io.flotilla.spi.TransportException;
 import io.flotilla.transport.NettyTransportConfig;
-import io.flotilla.transport.TlsCredentials;
+import io.flotilla.transport.internal.TlsCredentials;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.IdentityCipherSuiteFilter;

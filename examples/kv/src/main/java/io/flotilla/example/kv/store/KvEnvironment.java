@@ -2,9 +2,9 @@ package io.flotilla.example.kv.store;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.flotilla.logdb.DiskRoom;
-import io.flotilla.logdb.NewEnvironment;
-import io.flotilla.logdb.ReaderSlots;
+import io.flotilla.logdb.internal.DiskRoom;
+import io.flotilla.logdb.internal.NewEnvironment;
+import io.flotilla.logdb.internal.ReaderSlots;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

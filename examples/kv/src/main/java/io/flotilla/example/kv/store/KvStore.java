@@ -2,7 +2,7 @@ package io.flotilla.example.kv.store;
 
 import static java.util.Objects.requireNonNull;
 
-import io.flotilla.logdb.LmdbCompaction;
+import io.flotilla.logdb.internal.LmdbCompaction;
 import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.StorageFullException;
 import java.io.IOException;

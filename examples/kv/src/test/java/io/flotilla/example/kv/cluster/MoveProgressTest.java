@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.ReplicaRole;
 import io.flotilla.example.kv.Views;
+import io.flotilla.host.placement.MoveProgress;
 import io.flotilla.placement.ClusterView;
-import io.flotilla.placement.MoveProgress;
 import io.flotilla.placement.PlacementConfig;
 import java.time.Duration;
 import java.util.SortedMap;

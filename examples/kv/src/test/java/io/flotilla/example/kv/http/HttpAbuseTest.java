@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.flotilla.example.kv.FakeKvService;
 import io.flotilla.example.kv.http.RawClient.Reply;
 import io.flotilla.example.kv.server.TimeoutHandler;
-import io.flotilla.transport.DirectMemory;
+import io.flotilla.transport.internal.DirectMemory;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;

@@ -2,7 +2,7 @@ package io.flotilla.example.kv.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.transport.DirectMemory;
+import io.flotilla.transport.internal.DirectMemory;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.util.ArrayList;

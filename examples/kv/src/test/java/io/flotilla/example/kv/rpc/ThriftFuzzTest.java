@@ -7,7 +7,7 @@ import com.code_intelligence.jazzer.junit.FuzzTest;
 import io.flotilla.example.kv.FakeKvService;
 import io.flotilla.example.kv.server.TimeoutHandler;
 import io.flotilla.testkit.AllocationMeter;
-import io.flotilla.transport.DirectMemory;
+import io.flotilla.transport.internal.DirectMemory;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;

@@ -1,7 +1,7 @@
 package io.flotilla.example.ondisk.node;
 
-import io.flotilla.logdb.NewEnvironment;
-import io.flotilla.logdb.ReaderSlots;
+import io.flotilla.logdb.internal.NewEnvironment;
+import io.flotilla.logdb.internal.ReaderSlots;
 import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.StorageFullException;
 import java.io.BufferedInputStream;

@@ -62,7 +62,7 @@ class NodeCallFormatsTest {
     @Test
     void configuration() {
         assertThat(call("kv.bootstrap", "")).isEmpty();
-        assertThat(host.groups().hasActiveVoter(Placement.METADATA_GROUP)).isTrue();
+        assertThat(host.reads().hasActiveVoter(Placement.METADATA_GROUP)).isTrue();
         assertThat(call("kv.refresh", "")).isEmpty();
     }
 

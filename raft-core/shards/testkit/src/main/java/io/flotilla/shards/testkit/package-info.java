@@ -1,5 +1,5 @@
 /**
- * Tests a sharded service on {@link io.flotilla.shards.testkit.LocalCluster real servers} or {@link
+ * API: tests a sharded service on {@link io.flotilla.shards.testkit.LocalCluster real servers} or {@link
  * io.flotilla.shards.testkit.ShardSimulation in the simulator}. For its rules alone, use {@link
  * io.flotilla.shards.InMemoryShards}.
  */

@@ -1,4 +1,4 @@
-/** A file system in memory that loses unsynced data, for state machines that use {@code java.nio}. */
+/** Internal: a file system in memory that loses unsynced data, for state machines that use {@code java.nio}. */
 @NullMarked
 package io.flotilla.statemachine.testkit.fs;
 
