@@ -68,7 +68,9 @@ class BadDirectoryTest {
 
     @Test
     void networkFileSystemIsRefusedWithAReason() {
-        assertThat(StoreDisk.rejectionReason("nfs4")).contains("network file system (nfs4)", "a local disk");
+        for (String type : List.of("nfs4", "ceph", "fuse.ceph-fuse", "fuse.glusterfs", "9p")) {
+            assertThat(StoreDisk.rejectionReason(type)).contains("network file system (" + type + ")", "a local disk");
+        }
         assertThat(StoreDisk.rejectionReason("ext4")).isNull();
     }
 

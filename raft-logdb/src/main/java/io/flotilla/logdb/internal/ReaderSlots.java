@@ -47,7 +47,7 @@ public final class ReaderSlots {
         if (!inUse && StoreDisk.isCopyOnWrite(directory)) {
             slots = placeInSharedMemory(directory);
         } else if (SlotsInMemory.isLink(slots, SlotsInMemory.MEMORY)) {
-            // The directory was copied from btrfs. The link dangles, or points to the original's reader table.
+            // The directory was copied from btrfs or ZFS. The link dangles, or points to the original's table.
             Files.delete(slots);
         }
         if (inUse || !zeroFill(slots, bytes)) {

@@ -14,11 +14,23 @@ import org.jspecify.annotations.Nullable;
 
 /** Checks LMDB's requirements: a file system with reliable memory maps and locks, and a loadable native library. */
 public final class StoreDisk {
-    private static final Set<String> REMOTE =
-            Set.of("nfs", "nfs4", "cifs", "smb2", "smb3", "smbfs", "afs", "ncpfs", "fuse.sshfs");
+    private static final Set<String> REMOTE = Set.of(
+            "nfs",
+            "nfs4",
+            "cifs",
+            "smb2",
+            "smb3",
+            "smbfs",
+            "afs",
+            "ncpfs",
+            "fuse.sshfs",
+            "ceph",
+            "fuse.ceph-fuse",
+            "fuse.glusterfs",
+            "9p");
 
     /** File systems on which overwrites need free space. */
-    private static final Set<String> COPY_ON_WRITE = Set.of("btrfs");
+    private static final Set<String> COPY_ON_WRITE = Set.of("btrfs", "zfs");
 
     private StoreDisk() {}
 
