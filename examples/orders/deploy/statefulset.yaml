@@ -91,13 +91,9 @@ spec:
             requests: { cpu: "1", memory: 2Gi }
             limits: { memory: 2Gi }
           env:
-            # The heap gets 40 % of the limit, and the rest is for RocksDB, network buffers and the page cache. The limit is
-            # passed in, because a JVM that cannot read it would take the machine's memory.
-            - name: MEMORY_LIMIT_BYTES
-              valueFrom:
-                resourceFieldRef: { resource: limits.memory }
+            # The heap gets 40 % of the limit, so change both together. The rest is for RocksDB, network buffers and the page cache.
             # The three limits on inlining shorten the warm-up on few cores.
-            - { name: JDK_JAVA_OPTIONS, value: "-XX:MaxRAM=$(MEMORY_LIMIT_BYTES) -XX:MaxRAMPercentage=40 -XX:MaxInlineLevel=5 -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000" }
+            - { name: JDK_JAVA_OPTIONS, value: "-Xmx820m -XX:MaxInlineLevel=5 -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000" }
             - name: ORDERS_ID
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
