@@ -18,13 +18,7 @@ class HistoryReaderTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
         [1]                                                                             | line 2, column 1: expected {
-        {"process":2                                                                    | line 2, column 13: expected , or }
-        {"process":2 "type":"ok"}                                                       | line 2, column 14: expected , or }
-        {"process":2,"process":2}                                                       | line 2, column 14: expected each name once; "process" is there twice
-        {"process":02}                                                                  | line 2, column 13: expected , or }
-        {"process":2} x                                                                 | line 2, column 15: expected the end of the line
-        {"process":nul}                                                                 | line 2, column 12: expected null
-        {"process":"\\x"}                                                               | line 2, column 14: expected one of " \\ / b f n r t u after \\
+        {"process":2} {}                                                                | line 2, column 15: expected the end of the line
         {"process":2,"type":"invoke","f":"read","time":6}                               | line 2, column 49: expected the field "key"
         {"type":"invoke","f":"read","key":"x","time":6}                                 | line 2, column 47: expected the field "process"
         {"process":2,"type":"invoke","f":"read","key":"x"}                              | line 2, column 50: expected the field "time"
@@ -52,6 +46,23 @@ class HistoryReaderTest {
         assertThatThrownBy(() -> read(FIRST + line + "\n"))
                 .isInstanceOf(MalformedHistoryException.class)
                 .hasMessage(message);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+        {"process":2              | 13 | end-of-input
+        {"process":2 "type":"ok"} | 14 | expecting comma
+        {"process":2,"process":2} | 23 | Duplicate field 'process'
+        {"process":02}            | 13 | Leading zeroes
+        {"process":2} x           | 15 | token 'x'
+        {"process":nul}           | 12 | token 'nul'
+        {"process":"\\x"}         | 14 | escape 'x'
+        """)
+    void invalidJsonIsNamedWithItsPlace(String line, int column, String cause) {
+        assertThatThrownBy(() -> read(FIRST + line + "\n"))
+                .isInstanceOf(MalformedHistoryException.class)
+                .hasMessageStartingWith("line 2, column " + column + ": expected JSON: ")
+                .hasMessageContaining(cause);
     }
 
     @Test
@@ -99,12 +110,13 @@ class HistoryReaderTest {
     void deepNestingIsRefused() {
         assertThatThrownBy(() -> read("{\"a\":" + "[".repeat(100_000)))
                 .isInstanceOf(MalformedHistoryException.class)
-                .hasMessageContaining("at most 32 levels");
+                .hasMessageContaining("nesting depth (33) exceeds");
     }
 
     @Test
     void columnsCountCharactersAndNotBytes() {
-        assertThatThrownBy(() -> read("{\"\uD83D\uDE00\u00e4\":1 2}")).hasMessage("line 1, column 9: expected , or }");
+        assertThatThrownBy(() -> read("{\"\uD83D\uDE00\u00e4\":1 2}"))
+                .hasMessageStartingWith("line 1, column 9: expected JSON");
     }
 
     @Test

@@ -62,13 +62,8 @@ public final class HistoryReader {
         return line == 1 && text.startsWith("\ufeff") ? text.substring(1) : text;
     }
 
-    private void add(String text, HistoryBuilder builder) throws MalformedHistoryException {
-        Map<String, Json> fields;
-        try {
-            fields = JsonParser.parse(text);
-        } catch (JsonParser.SyntaxException e) {
-            throw malformed(e.column(), e.getMessage());
-        }
+    private void add(String text, HistoryBuilder builder) throws IOException, MalformedHistoryException {
+        Map<String, Json> fields = Json.parseObject(text, line);
         int end = text.codePointCount(0, text.stripTrailing().length());
         Event event = event(fields, end);
         try {
