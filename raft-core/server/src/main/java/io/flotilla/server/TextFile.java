@@ -5,19 +5,19 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
 import java.nio.charset.CoderResult;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 
-/** Reads a UTF-8 or UTF-16 text file, with or without a byte-order mark. */
+/** Reads a text file. Its byte order mark decides between UTF-8 and UTF-16; without one, it is UTF-8. */
 public final class TextFile {
     /** Far above any file of settings, rules or certificates, and small enough for the smallest heap. */
     public static final int MAX_BYTES = 4 << 20;
 
-    private static final char BYTE_ORDER_MARK = '\ufeff';
+    private static final List<Character> UTF_16_MARKS = List.of('\ufeff', '\ufffe');
 
     private TextFile() {}
 
@@ -32,26 +32,24 @@ public final class TextFile {
 
     static String read(Path file, int maxBytes) throws IOException {
         byte[] bytes = readBytes(file, maxBytes);
-        Charset charset = charset(bytes);
-        CharBuffer text = CharBuffer.allocate(bytes.length);
-        ByteBuffer in = ByteBuffer.wrap(bytes);
-        CoderResult result = charset.newDecoder().decode(in, text, true);
-        text.flip();
-        if (result.isError()) {
-            throw new CharacterCodingException() {
-                private static final long serialVersionUID = 1;
-
-                @Override
-                public String getMessage() {
-                    long line = 1 + text.chars().filter(c -> c == '\n').count();
-                    return "line " + line + " is not " + charset
-                            + " (it may use a Windows code page); save the file as UTF-8";
-                }
-            };
+        boolean isUtf16 = bytes.length >= 2
+                && UTF_16_MARKS.contains(ByteBuffer.wrap(bytes).getChar());
+        Charset charset = isUtf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
+        CharBuffer decoded = CharBuffer.allocate(bytes.length);
+        CoderResult result = charset.newDecoder().decode(ByteBuffer.wrap(bytes), decoded, true);
+        String text = decoded.flip().toString();
+        int zero = text.indexOf(0);
+        if (zero >= 0) {
+            throw undecodable(text.substring(0, zero), "has a zero byte (it may be UTF-16 without a byte order mark)");
+        } else if (result.isError()) {
+            throw undecodable(text, "is not " + charset + " (it may use a Windows code page)");
         }
-        return text.length() > 0 && text.charAt(0) == BYTE_ORDER_MARK
-                ? text.subSequence(1, text.length()).toString()
-                : text.toString();
+        return text.startsWith("\ufeff") ? text.substring(1) : text;
+    }
+
+    private static IOException undecodable(String textBefore, String cause) {
+        long line = 1 + textBefore.chars().filter(c -> c == '\n').count();
+        return new IOException("line " + line + " " + cause + "; save the file as UTF-8");
     }
 
     /** Returns the undecoded contents. It stops at the limit, because a pipe or device has no size to check first. */
@@ -80,23 +78,5 @@ public final class TextFile {
 
     private static String tooLarge(Path file, int maxBytes) {
         return file + " is larger than " + maxBytes + " bytes; check that it is the right file";
-    }
-
-    /**
-     * Detects the encoding. A file starts with a byte-order mark or an ASCII character, which has a zero byte in
-     * UTF-16.
-     */
-    private static Charset charset(byte[] bytes) {
-        if (bytes.length < 2) {
-            return StandardCharsets.UTF_8;
-        }
-        int first = bytes[0] & 0xff;
-        int second = bytes[1] & 0xff;
-        if ((first == 0xfe && second == 0xff) || (first == 0 && second != 0)) {
-            return StandardCharsets.UTF_16BE;
-        }
-        return (first == 0xff && second == 0xfe) || (first != 0 && second == 0)
-                ? StandardCharsets.UTF_16LE
-                : StandardCharsets.UTF_8;
     }
 }

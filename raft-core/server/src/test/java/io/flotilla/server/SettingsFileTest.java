@@ -1,5 +1,6 @@
 package io.flotilla.server;
 
+import static java.nio.charset.StandardCharsets.UTF_16BE;
 import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -68,12 +69,26 @@ class SettingsFileTest {
 
     @Test
     void filesSavedOnWindowsWork() throws IOException {
-        for (Charset charset : List.of(UTF_8, UTF_16LE)) {
+        for (Charset charset : List.of(UTF_8, UTF_16LE, UTF_16BE)) {
             Path file =
                     Files.writeString(directory.resolve("w.conf"), "\ufeff" + CLUSTER.replace("\n", " \r\n"), charset);
 
             assertThat(ServerSettings.load(file, "").initialMembers()).containsOnlyKeys("a", "b");
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            UTF-16LE     | line 1 has a zero byte (it may be UTF-16 without a byte order mark)
+            UTF-16BE     | line 1 has a zero byte (it may be UTF-16 without a byte order mark)
+            windows-1252 | line 2 is not UTF-8 (it may use a Windows code page)
+            """)
+    void fileWithoutAByteOrderMarkMustBeUtf8(Charset charset, String cause) throws IOException {
+        Path file = Files.writeString(directory.resolve("w.conf"), "id = a\ndirectory = d\u00e4ta\n", charset);
+
+        assertThatThrownBy(() -> ServerSettings.load(file, ""))
+                .isInstanceOf(FlotillaException.InvalidRequest.class)
+                .hasMessageContainingAll("w.conf", cause, "save the file as UTF-8");
     }
 
     @ParameterizedTest

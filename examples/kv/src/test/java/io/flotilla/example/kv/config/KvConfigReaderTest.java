@@ -88,6 +88,11 @@ class KvConfigReaderTest {
             """;
         for (String mark : List.of("", "\ufeff")) {
             Path file = Files.write(directory.resolve("node.properties"), (mark + text).getBytes(encoding));
+            if (mark.isEmpty() && !encoding.equals("UTF-8")) {
+                assertThatThrownBy(() -> KvConfigReader.read(List.of(file.toString())))
+                        .hasMessageContainingAll("node.properties", "UTF-16 without a byte order mark");
+                continue;
+            }
             KvConfig config = KvConfigReader.read(List.of(file.toString()));
             assertThat(config.hostId()).isEqualTo("n1");
             assertThat(config.members()).containsOnlyKeys("n1", "n2");
