@@ -7,6 +7,7 @@ import io.flotilla.spi.SnapshotStorage.NewFile;
 import io.flotilla.spi.SnapshotStorage.StoredFile;
 import io.flotilla.statemachine.PrivateFiles;
 import io.flotilla.statemachine.StateMachineKind;
+import io.flotilla.statemachine.directory.DurableFiles;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -108,10 +109,7 @@ public final class FileSnapshotStorage implements SnapshotStorage {
 
     @Override
     public NewFile create(String name) throws IOException {
-        if (!Files.isDirectory(directory)) {
-            PrivateFiles.createDirectories(directory);
-            DurableFiles.syncDirectory(directory.toAbsolutePath().getParent());
-        }
+        DurableFiles.createIfMissing(directory);
         return new Writing(directory.resolve(name));
     }
 

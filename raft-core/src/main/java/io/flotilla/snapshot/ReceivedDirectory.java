@@ -1,6 +1,6 @@
 package io.flotilla.snapshot;
 
-import io.flotilla.statemachine.directory.Directories;
+import io.flotilla.statemachine.directory.DurableFiles;
 import io.flotilla.statemachine.directory.GenerationWriter;
 import io.flotilla.statemachine.directory.ReplicaDirectory;
 import java.io.IOException;
@@ -55,7 +55,7 @@ public final class ReceivedDirectory implements IncomingSnapshot.Target {
             }
             file.force(true);
         }
-        Directories.sync(directory.generation(name));
+        DurableFiles.sync(directory.generation(name));
         return header;
     }
 

@@ -3,7 +3,7 @@ package io.flotilla.logdb;
 import io.flotilla.logdb.internal.StoreDisk;
 import io.flotilla.logdb.internal.SystemErrors;
 import io.flotilla.logdb.wal.WalFiles;
-import io.flotilla.snapshot.DurableFiles;
+import io.flotilla.statemachine.directory.DurableFiles;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -73,7 +73,7 @@ final class DiskWalFiles implements WalFiles {
                 writeZeros(unfinished);
                 Files.move(unfinished, path(file), StandardCopyOption.ATOMIC_MOVE);
             }
-            DurableFiles.syncDirectory(directory);
+            DurableFiles.sync(directory);
         } catch (IOException e) {
             deleteAll(); // frees the space of the partial files
             throw e;

@@ -4,6 +4,7 @@ import io.flotilla.ConsistencyReport;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.ReplicaRole;
+import io.flotilla.statemachine.directory.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -215,7 +216,7 @@ final class ReplicaAudit {
         Map<Long, List<String>> now = new TreeMap<>(differences);
         try {
             if (!now.equals(stored)) {
-                SyncedFiles.write(file, Json.encodeForFile(new Stored(now)));
+                DurableFiles.write(file, ServerRecord.TEMPORARY, Json.encodeForFile(new Stored(now)));
                 stored = now;
             }
         } catch (IOException e) {

@@ -3,6 +3,8 @@ package io.flotilla.server;
 import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
 import io.flotilla.RepairPlan;
+import io.flotilla.statemachine.directory.Directories;
+import io.flotilla.statemachine.directory.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,6 +47,9 @@ record ServerRecord(
         @Nullable Map<Long, String> contents,
         @Nullable StoredPlan plan) {
     static final String NAME = "server.json";
+    /** The suffix of a file that the server is replacing. */
+    static final String TEMPORARY = ".tmp";
+
     static final String LOG_DIRECTORY = "log";
     private static final int FORMAT = 1;
     /** Enough for the recovery of 100,000 replicas, and for the record before it. */
@@ -239,7 +244,7 @@ record ServerRecord(
     static boolean hasLog(ServerSettings settings) {
         Path log = settings.directory().resolve(LOG_DIRECTORY);
         try {
-            return !SyncedFiles.namesIn(log).isEmpty();
+            return !Directories.namesIn(log).isEmpty();
         } catch (IOException e) {
             throw new FlotillaException.BadDirectory(
                     "cannot read " + log + ": " + e + "; check its owner, its permissions and its disk", e);
@@ -438,8 +443,8 @@ record ServerRecord(
     /** Stores the record durably, and returns it. */
     ServerRecord write(ServerSettings settings) {
         try {
-            SyncedFiles.createDirectories(settings.directory());
-            SyncedFiles.write(settings.directory().resolve(NAME), Json.encodeForFile(this));
+            DurableFiles.createIfMissing(settings.directory());
+            DurableFiles.write(settings.directory().resolve(NAME), TEMPORARY, Json.encodeForFile(this));
             return this;
         } catch (IOException e) {
             throw new FlotillaException.BadDirectory(

@@ -1,6 +1,7 @@
 package io.flotilla.server;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.statemachine.directory.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -78,7 +79,7 @@ record SettingValue(String text, String origin, Path base) {
         try {
             Path literal = base.resolve(text);
             boolean isUsed = Files.isDirectory(literal.normalize())
-                    && !SyncedFiles.namesIn(literal.normalize()).isEmpty();
+                    && !Directories.namesIn(literal.normalize()).isEmpty();
             return isUsed || !Path.of(text).normalize().startsWith("..")
                     ? literal
                     : base.toRealPath().resolve(text);

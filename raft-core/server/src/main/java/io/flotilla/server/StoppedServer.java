@@ -8,6 +8,8 @@ import io.flotilla.config.GroupConfig;
 import io.flotilla.server.ServerRecord.Origin;
 import io.flotilla.spi.LockFile;
 import io.flotilla.statemachine.OpenFiles;
+import io.flotilla.statemachine.directory.Directories;
+import io.flotilla.statemachine.directory.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -238,7 +240,7 @@ public final class StoppedServer {
         }
         progress.accept("the backup is intact");
         try {
-            SyncedFiles.createDirectories(settings.directory());
+            DurableFiles.createIfMissing(settings.directory());
             try (LockFile lock = LockFile.tryLock(settings.directory().resolve(RESTORE_LOCK))) {
                 if (lock == null) {
                     throw new FlotillaException.BadDirectory(
@@ -285,7 +287,7 @@ public final class StoppedServer {
         }
         if (record == null || record.origin() == Origin.RESTORING) {
             ServerRecord.of(settings, Origin.RESTORING, restore).write(settings);
-            SyncedFiles.createDirectories(settings.stateDirectory().resolve("imports"));
+            DurableFiles.createIfMissing(settings.stateDirectory().resolve("imports"));
             try (StoppedHost host = StoppedHost.open(settings.hostConfig().build())) {
                 importGroups(host, settings.id(), members, backup, directory, progress);
                 ServerRecord.of(
@@ -332,11 +334,11 @@ public final class StoppedServer {
         for (Path each : List.of(settings.directory(), settings.stateDirectory())) {
             List<String> names;
             try {
-                names = new ArrayList<>(SyncedFiles.namesIn(each));
+                names = new ArrayList<>(Directories.namesIn(each));
             } catch (IOException e) {
                 throw new FlotillaException.BadDirectory("cannot read directory " + each + ": " + e, e);
             }
-            names.removeIf(name -> name.equals(ServerRecord.NAME + SyncedFiles.TEMPORARY)
+            names.removeIf(name -> name.equals(ServerRecord.NAME + ServerRecord.TEMPORARY)
                     || name.equals(RESTORE_LOCK)
                     || name.startsWith(DirectoryOwnership.PROBE_PREFIX)
                     || (each.resolve(name).equals(log) && !ServerRecord.hasLog(settings))

@@ -1,5 +1,6 @@
 package io.flotilla.server;
 
+import io.flotilla.statemachine.directory.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -54,7 +55,7 @@ public final class UnrenderedSetting {
     private static boolean holdsData(String text, Path base) {
         try {
             Path literal = base.resolve(text);
-            return Files.isDirectory(literal) && !SyncedFiles.namesIn(literal).isEmpty();
+            return Files.isDirectory(literal) && !Directories.namesIn(literal).isEmpty();
         } catch (InvalidPathException e) {
             return false;
         } catch (IOException e) {

@@ -15,6 +15,7 @@ import io.flotilla.config.GroupConfig;
 import io.flotilla.placement.ClusterView;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.statemachine.DamagedStateException;
+import io.flotilla.statemachine.directory.Directories;
 import io.flotilla.statemachine.testkit.SmallDisk;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -270,7 +271,7 @@ class BackupTest {
             alone.adjust = builder -> builder.groups(1).access(request -> {
                 if (request.service().endsWith("read-export") && !damaged.getAndSet(true)) {
                     try {
-                        for (String name : SyncedFiles.namesIn(snapshots)) {
+                        for (String name : Directories.namesIn(snapshots)) {
                             flipBit(snapshots.resolve(name));
                         }
                     } catch (IOException e) {

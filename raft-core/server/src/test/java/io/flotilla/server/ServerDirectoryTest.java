@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.statemachine.directory.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,7 +31,7 @@ class ServerDirectoryTest {
 
             Files.createDirectories(log.resolve("lost+found"));
             assertLogIsMissed(cluster);
-            assertThat(SyncedFiles.namesIn(log)).isEmpty();
+            assertThat(Directories.namesIn(log)).isEmpty();
 
             Files.move(log, root.resolve("mount-point"));
             Files.move(other.directory("a").resolve("log"), log);
@@ -59,7 +60,7 @@ class ServerDirectoryTest {
         StoppedServer.bootstrap(settings);
         Files.setOwner(settings.directory().resolve(ServerRecord.NAME), other);
         assertOwnerIsNamed(() -> StoppedServer.inspect(settings));
-        assertThat(SyncedFiles.namesIn(settings.directory())).containsExactly(ServerRecord.NAME);
+        assertThat(Directories.namesIn(settings.directory())).containsExactly(ServerRecord.NAME);
     }
 
     private static void assertLogIsMissed(TestCluster cluster) {

@@ -155,7 +155,7 @@ class ServerIdentityTest {
     @Test
     void serverStopsServingEvenIfItCannotStoreTheLaterGeneration(@TempDir Path root) throws IOException {
         ServerIdentity identity = identityIn(root, "a");
-        Path obstacle = Files.createDirectory(root.resolve(ServerRecord.NAME + SyncedFiles.TEMPORARY));
+        Path obstacle = Files.createDirectory(root.resolve(ServerRecord.NAME + ServerRecord.TEMPORARY));
 
         identity.admit(new ClusterGuard.Peer("peer", id("a1c"), true, true, true, false, false), true);
 

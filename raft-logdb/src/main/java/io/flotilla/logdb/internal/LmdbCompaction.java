@@ -1,6 +1,6 @@
 package io.flotilla.logdb.internal;
 
-import io.flotilla.snapshot.DurableFiles;
+import io.flotilla.statemachine.directory.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.flotilla.logdb.internal;
 
-import io.flotilla.snapshot.DurableFiles;
+import io.flotilla.statemachine.directory.DurableFiles;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileStore;
@@ -64,7 +64,7 @@ public final class NewEnvironment {
         FileStore disk = Files.getFileStore(here);
         while (here != null && Files.getFileStore(here).equals(disk)) {
             try {
-                DurableFiles.syncDirectory(here);
+                DurableFiles.sync(here);
             } catch (AccessDeniedException e) {
                 // No sync is needed: the directory is another user's and so not new, or the OS syncs it itself.
                 return;

@@ -1,6 +1,6 @@
 package io.flotilla.rocksdb;
 
-import io.flotilla.statemachine.directory.Directories;
+import io.flotilla.statemachine.directory.DurableFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -55,7 +55,7 @@ final class DatabaseFiles {
     void syncWal() throws IOException {
         for (String wal : endingWith(".log")) {
             if (Files.size(directory.resolve(wal)) > 0) {
-                Directories.sync(directory.resolve(wal)); // it takes a file too, and ignores interrupts
+                DurableFiles.sync(directory.resolve(wal)); // it takes a file too, and ignores interrupts
             }
         }
     }

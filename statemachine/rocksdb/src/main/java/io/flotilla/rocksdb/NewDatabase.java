@@ -2,7 +2,7 @@ package io.flotilla.rocksdb;
 
 import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.StoppedException;
-import io.flotilla.statemachine.directory.Directories;
+import io.flotilla.statemachine.directory.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.rocksdb.FlushOptions;
@@ -70,7 +70,7 @@ final class NewDatabase implements AutoCloseable {
             db.cancelAllBackgroundWork(true);
             verifier.checkData(db, stop);
         }
-        Directories.sync(directory);
+        DurableFiles.sync(directory);
     }
 
     @Override

@@ -77,7 +77,7 @@ public final class GenerationWriter extends OutputStream {
             unpacker.finish();
         } else {
             rows.force(true);
-            Directories.sync(generation);
+            DurableFiles.sync(generation);
         }
     }
 
@@ -112,7 +112,7 @@ public final class GenerationWriter extends OutputStream {
             Files.delete(file);
         }
         if (loader != null) {
-            Directories.sync(directory.generation(name)); // a killed process may have left the deletion unsynced
+            DurableFiles.sync(directory.generation(name)); // a killed process may have left the deletion unsynced
         }
     }
 }

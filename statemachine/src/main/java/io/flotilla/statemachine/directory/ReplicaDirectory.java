@@ -4,14 +4,10 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
@@ -105,9 +101,8 @@ public final class ReplicaDirectory implements StateHome {
     /** Creates the directory if need be, and names its owner in printable ASCII. Durable when it returns. */
     @Override
     public void setOwner(String owner) throws IOException {
-        Directories.createDurably(path);
+        DurableFiles.create(path);
         replaceLine(OWNER, owner);
-        Directories.sync(path);
     }
 
     /** What a shared store has found to be damaged; null if it has no such mark. */
@@ -118,13 +113,12 @@ public final class ReplicaDirectory implements StateHome {
     /** Durable when it returns. */
     public void markDamaged(String finding) throws IOException {
         replaceLine(DAMAGED, finding.substring(0, Math.min(finding.length(), MAX_LINE_BYTES - 1)));
-        Directories.sync(path);
     }
 
     /** Durable when it returns. */
     public void clearDamageMark() throws IOException {
         Files.deleteIfExists(path.resolve(DAMAGED));
-        Directories.sync(path);
+        DurableFiles.sync(path);
     }
 
     /** The file in which a shared store keeps space for a full disk. */
@@ -176,17 +170,8 @@ public final class ReplicaDirectory implements StateHome {
         }
     }
 
-    /** Replaces a file atomically. The caller syncs the directory. */
     private void replaceLine(String name, String line) throws IOException {
-        Path next = path.resolve(name + NEW);
-        try (FileChannel file = FileChannel.open(
-                next, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE)) {
-            for (ByteBuffer text = US_ASCII.encode(line + "\n"); text.hasRemaining(); ) {
-                file.write(text);
-            }
-            file.force(true);
-        }
-        Files.move(next, path.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+        DurableFiles.write(path.resolve(name), NEW, (line + "\n").getBytes(US_ASCII));
     }
 
     /** Returns the live state, which is new and empty if the replica has none. */
@@ -194,7 +179,7 @@ public final class ReplicaDirectory implements StateHome {
         String live = live();
         if (live == null) {
             live = FIRST_GENERATION;
-            Directories.createDurably(path);
+            DurableFiles.create(path);
             for (Path entry : Directories.list(path)) {
                 if (!entry.equals(generation(live)) && holdsState(entry)) {
                     throw new IOException(path + " holds " + entry.getFileName() + ", but no file " + POINTER);
@@ -208,9 +193,9 @@ public final class ReplicaDirectory implements StateHome {
 
     /** Creates a generation, with a durable name, and returns the directory for its state. */
     public Path createGeneration(String name) throws IOException {
-        Directories.createDurably(path);
-        Directories.createDurably(generation(name));
-        Directories.createDurably(stateOf(name));
+        DurableFiles.create(path);
+        DurableFiles.create(generation(name));
+        DurableFiles.create(stateOf(name));
         return stateOf(name);
     }
 
@@ -225,8 +210,9 @@ public final class ReplicaDirectory implements StateHome {
         boolean changes = !name.equals(liveIfReadable());
         if (changes) {
             replaceLine(POINTER, name);
+        } else {
+            DurableFiles.sync(path); // a killed process may have left the pointer in the page cache
         }
-        Directories.sync(path); // a killed process may have left the pointer in the page cache
         return changes;
     }
 
@@ -272,7 +258,7 @@ public final class ReplicaDirectory implements StateHome {
         Directories.delete(path);
         Path root = path.getParent();
         if (root != null && Files.isDirectory(root)) {
-            Directories.sync(root);
+            DurableFiles.sync(root);
         }
     }
 }

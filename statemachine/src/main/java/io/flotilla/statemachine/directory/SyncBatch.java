@@ -71,7 +71,7 @@ final class SyncBatch {
 
     private Path syncOne(Path path) throws IOException {
         if (Files.isDirectory(path)) {
-            Directories.sync(path);
+            DurableFiles.sync(path);
         } else {
             try (FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE)) {
                 file.force(true);

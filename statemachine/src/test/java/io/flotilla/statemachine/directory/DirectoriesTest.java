@@ -14,7 +14,7 @@ class DirectoriesTest {
     void syncSucceedsOnAnInterruptedThread(@TempDir Path directory) throws IOException {
         Thread.currentThread().interrupt();
         try {
-            Directories.sync(directory);
+            DurableFiles.sync(directory);
             assertThat(Thread.currentThread().isInterrupted()).isTrue();
         } finally {
             Thread.interrupted();
@@ -26,7 +26,7 @@ class DirectoriesTest {
         CrashFileSystem disk = new CrashFileSystem(1);
         Path root = disk.getPath("/");
         Path synced = Files.createDirectory(root.resolve("synced"));
-        Directories.sync(root);
+        DurableFiles.sync(root);
         Files.createDirectory(root.resolve("unsynced"));
         assertThat(disk.openFiles()).isZero();
         disk.crash(0);

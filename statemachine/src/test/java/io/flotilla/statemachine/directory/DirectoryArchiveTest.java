@@ -39,7 +39,7 @@ class DirectoryArchiveTest {
     }
 
     private static Path unpack(byte[] bytes, Path directory, int pieceBytes) throws IOException {
-        Directories.createDurably(directory);
+        DurableFiles.create(directory);
         try (DirectoryUnpacker unpacker = new DirectoryUnpacker(directory)) {
             for (int at = 0; at < bytes.length; at += pieceBytes) {
                 unpacker.write(bytes, at, Math.min(pieceBytes, bytes.length - at));

@@ -3,7 +3,7 @@ package io.flotilla.statemachine.testkit;
 import io.flotilla.statemachine.CommandBatch;
 import io.flotilla.statemachine.DirectoryStateMachine;
 import io.flotilla.statemachine.StopSignal;
-import io.flotilla.statemachine.directory.Directories;
+import io.flotilla.statemachine.directory.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -109,8 +109,8 @@ public class FileCounter implements DirectoryStateMachine {
         Manifest next = new Manifest(count, index, synced.segment + 1);
         Files.deleteIfExists(segment(directory(), next.segment));
         writeDurably(segment(directory(), next.segment), contentOf(next.segment));
-        Directories.sync(directory().resolve("segments"));
-        Directories.sync(directory());
+        DurableFiles.sync(directory().resolve("segments"));
+        DurableFiles.sync(directory());
         Path manifest = directory().resolve(MANIFEST + ".new");
         Files.deleteIfExists(manifest);
         writeDurably(
@@ -121,7 +121,7 @@ public class FileCounter implements DirectoryStateMachine {
                         .putLong(next.segment)
                         .array());
         Files.move(manifest, directory().resolve(MANIFEST), StandardCopyOption.ATOMIC_MOVE);
-        Directories.sync(directory());
+        DurableFiles.sync(directory());
         synced = next;
         Files.deleteIfExists(segment(directory(), next.segment - KEPT_SEGMENTS));
     }

@@ -7,8 +7,8 @@ import com.google.gson.JsonObject;
 import io.flotilla.example.kv.api.AdminService;
 import io.flotilla.example.kv.api.Deployment;
 import io.flotilla.example.kv.store.BackupFile;
-import io.flotilla.example.kv.store.Directories;
 import io.flotilla.example.kv.store.KvPage;
+import io.flotilla.statemachine.directory.DurableFiles;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -16,7 +16,6 @@ import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import me.tongfei.progressbar.ProgressBar;
@@ -76,11 +75,10 @@ final class BackupCommand extends ClusterAction {
                         : writeWithRetry(source, channel, bar);
                 channel.force(true);
             }
-            Files.move(partial, target, StandardCopyOption.ATOMIC_MOVE);
+            DurableFiles.replace(partial, target);
         } finally {
             Files.deleteIfExists(partial);
         }
-        Directories.sync(directory);
         print(
                 Map.of(
                         "file",

@@ -1,20 +1,18 @@
 package io.flotilla.example.kv.config;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import io.flotilla.config.GroupConfig;
 import io.flotilla.example.kv.api.Durations;
 import io.flotilla.example.kv.api.HostPort;
-import io.flotilla.example.kv.store.Directories;
 import io.flotilla.server.TextFile;
+import io.flotilla.statemachine.directory.DurableFiles;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -160,20 +158,12 @@ public final class NodeRecord {
 
     /** Writes the properties to a file atomically and durably. */
     static void store(Path file, Properties settings, String comment) throws IOException {
-        if (!settings.equals(load(file))) {
-            replace(file, settings, comment);
+        if (settings.equals(load(file))) {
+            DurableFiles.sync(requireNonNull(file.getParent())); // persists a rename by a process that was killed
+            return;
         }
-        Directories.sync(requireNonNull(file.getParent())); // also persists a rename by a process that was killed
-    }
-
-    private static void replace(Path file, Properties settings, String comment) throws IOException {
         StringWriter text = new StringWriter();
         settings.store(text, comment);
-        Path fresh = file.resolveSibling(file.getFileName() + ".new");
-        Files.writeString(fresh, text.toString());
-        try (FileChannel channel = FileChannel.open(fresh, StandardOpenOption.WRITE)) {
-            channel.force(true);
-        }
-        Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE);
+        DurableFiles.write(file, ".new", text.toString().getBytes(UTF_8));
     }
 }

@@ -1,6 +1,6 @@
 package io.flotilla.example.kv.config;
 
-import io.flotilla.example.kv.store.Directories;
+import io.flotilla.statemachine.directory.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,6 +41,6 @@ public final class RepairRecord {
     /** Deletes the marker durably. */
     public static void delete(Path dataDir) throws IOException {
         Files.delete(dataDir.resolve(FILE));
-        Directories.sync(dataDir);
+        DurableFiles.sync(dataDir);
     }
 }
