@@ -7,12 +7,17 @@
   <artifactId>flotilla-server</artifactId>
   <name>Flotilla: server</name>
 
-  <properties><flotilla.module>io.flotilla.server</flotilla.module></properties>
+  <properties>
+    <flotilla.module>io.flotilla.server</flotilla.module>
+    <!-- The shaded jar replaces this module's jar. Without a new jar, the next build would shade its own output. -->
+    <maven.jar.forceCreation>true</maven.jar.forceCreation>
+  </properties>
 
   <dependencies>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-core</artifactId></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-logdb</artifactId></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-transport</artifactId></dependency>
+    <!-- Shaded, because its output is in stored digests: an application's version must not replace it. -->
     <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
     <!-- These two format /metrics, and are loaded only with monitor.listen or an application's registry. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-micrometer</artifactId></dependency>
@@ -26,6 +31,11 @@
   <build>
     <resources>
       <resource><directory>src/main/filtered</directory><filtering>true</filtering></resource>
+      <resource><directory>src/main/resources</directory></resource>
+      <resource>
+        <directory>../../raft-transport/shaded/src/main/resources</directory>
+        <includes><include>META-INF/licenses/Apache-2.0.txt</include></includes>
+      </resource>
     </resources>
     <plugins>
       <plugin>
@@ -33,6 +43,25 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions><execution><id>test-jar</id><goals><goal>test-jar</goal></goals></execution></executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-shade-plugin</artifactId>
+        <executions>
+          <execution>
+            <phase>package</phase>
+            <goals><goal>shade</goal></goals>
+            <configuration>
+              <artifactSet><includes><include>com.google.code.gson:gson</include></includes></artifactSet>
+              <relocations>
+                <relocation><pattern>com.google.gson</pattern><shadedPattern>io.flotilla.shaded.com.google.gson</shadedPattern></relocation>
+              </relocations>
+              <filters>
+                <filter><artifact>com.google.code.gson:gson</artifact><excludes><exclude>META-INF/**</exclude></excludes></filter>
+              </filters>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

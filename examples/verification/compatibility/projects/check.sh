@@ -45,10 +45,7 @@ advice() { sed -n '/^\tat /q; /^ *</p' output; }
 
 echo "== protobuf-java-util, with Gson 2.8.9, before the server"
 listed=$(dependency com.google.protobuf protobuf-java-util 3.25.5)$(flotilla server)$(flotilla rocksdb)
-if run Server "$listed"; then fail "the old Gson was not refused"; fi
-[ ! -e data/server.json ] || fail "the server has failed after its start"
-advice | grep . || fail "the error has no lines for the POM"
-run Server "$listed$(advice)" || fail "these lines do not help"
+run Server "$listed" || fail "the server has failed beside the old Gson"
 
 echo "== a client with only the shaded transport"
 run Client "$(flotilla raft-transport-shaded)" || fail "the client has failed"

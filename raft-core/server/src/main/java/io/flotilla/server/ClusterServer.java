@@ -373,7 +373,6 @@ public final class ClusterServer implements AutoCloseable {
          * @throws FlotillaException.InvalidRequest as {@link NodeHost#open} does
          */
         public ClusterServer start() {
-            GsonVersion.requireSupported();
             Monitor monitor = settings.monitorAddress().isEmpty()
                     ? null
                     : new Monitor(settings.monitorAddress().orElseThrow(), settings.id());

@@ -27,7 +27,6 @@ final class Json {
     }
 
     static <T> T decode(String text, Class<T> type) {
-        GsonVersion.requireSupported();
         T value;
         try {
             value = GSON.fromJson(text, type);

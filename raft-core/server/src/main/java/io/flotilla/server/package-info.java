@@ -24,7 +24,7 @@
  *   <li>recovery: {@code StoppedServer}, {@code Inspection}, {@code StoredCopy}, {@code RecoveryOptions},
  *       {@code RecoveryPlanner}, {@code RecoveryPlan}, {@code RecoveryChecks}, {@code GroupRecovery},
  *       {@code Histories}, {@code KeptSide}, {@code RunningServers}, {@code LocalRecovery} and {@code LocalRepairs};
- *   <li>utilities: {@code Await}, {@code Json}, {@code GsonVersion} and {@code TextFile}.
+ *   <li>utilities: {@code Await}, {@code Json} and {@code TextFile}.
  * </ul>
  */
 @NullMarked

@@ -15,6 +15,7 @@ class ServerLayersTest {
     @Test
     void cyclesInTheServerDoNotGrow() {
         JavaClasses classes = new ClassFileImporter()
+                .withImportOption(location -> !location.contains("/shaded/"))
                 .importUrl(ClusterServer.class
                         .getProtectionDomain()
                         .getCodeSource()
