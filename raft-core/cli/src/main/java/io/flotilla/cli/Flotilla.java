@@ -5,14 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.server.ClusterServer;
+import io.flotilla.server.settings.DurationText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -83,7 +82,8 @@ public final class Flotilla {
     static final int DENIED = 5;
     static final int UNFINISHED = 6;
 
-    private static final Pattern DURATION = Pattern.compile("([0-9]{1,6})(ms|s|m|h|)");
+    /** Over a century, and still within the range of a deadline in nanoseconds. */
+    private static final Duration MAX_TIME = Duration.ofHours(999_999);
 
     /** Java puts this character in place of the bytes of an argument that its locale cannot decode. */
     private static final int UNDECODABLE = 0xFFFD;
@@ -188,17 +188,11 @@ public final class Flotilla {
         return Path.of(text);
     }
 
+    /** A number without a unit is in seconds. */
     private static Duration parseDuration(String text) {
-        Matcher parts = DURATION.matcher(text);
-        if (!parts.matches() || Long.parseLong(parts.group(1)) == 0) {
-            throw new CommandLine.TypeConversionException("write a time such as 30s, 10m or 2h, not " + text);
-        }
-        long count = Long.parseLong(parts.group(1));
-        return switch (parts.group(2)) {
-            case "ms" -> Duration.ofMillis(count);
-            case "m" -> Duration.ofMinutes(count);
-            case "h" -> Duration.ofHours(count);
-            default -> Duration.ofSeconds(count);
-        };
+        return DurationText.parse(text.matches("[0-9]+") ? text + "s" : text)
+                .filter(time -> time.isPositive() && time.compareTo(MAX_TIME) <= 0)
+                .orElseThrow(() ->
+                        new CommandLine.TypeConversionException("write a time such as 30s, 10m or 2h, not " + text));
     }
 }

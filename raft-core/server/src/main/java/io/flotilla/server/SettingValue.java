@@ -1,6 +1,7 @@
 package io.flotilla.server;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.server.settings.DurationText;
 import io.flotilla.statemachine.directory.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,7 +23,6 @@ import org.jspecify.annotations.Nullable;
  * @param base where a relative path starts
  */
 record SettingValue(String text, String origin, Path base) {
-    private static final Pattern DURATION = Pattern.compile("([0-9]{1,9}) ?(ms|s|m|h|d)");
     private static final Pattern SIZE = Pattern.compile("([0-9]{1,6}) ?([KMGT])iB?");
 
     String describe(String problem) {
@@ -114,18 +114,9 @@ record SettingValue(String text, String origin, Path base) {
     }
 
     Duration duration() {
-        Matcher parts = DURATION.matcher(text.equals("0") ? "0s" : text);
-        if (!parts.matches()) {
-            throw invalid("write a time with its unit, such as 500ms, 2s, 10m, 1h or 1d, not " + text);
-        }
-        long count = Long.parseLong(parts.group(1));
-        return switch (parts.group(2)) {
-            case "ms" -> Duration.ofMillis(count);
-            case "s" -> Duration.ofSeconds(count);
-            case "m" -> Duration.ofMinutes(count);
-            case "h" -> Duration.ofHours(count);
-            default -> Duration.ofDays(count);
-        };
+        return DurationText.parse(text)
+                .orElseThrow(
+                        () -> invalid("write a time with its unit, such as 500ms, 2s, 10m, 1h or 1d, not " + text));
     }
 
     long bytes() {

@@ -2,14 +2,13 @@ package io.flotilla.server;
 
 import io.flotilla.ClientAccess;
 import io.flotilla.FlotillaException;
+import io.flotilla.server.settings.Spelling;
 import io.flotilla.transport.NettyTransportConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -105,7 +104,10 @@ final class SettingsFile {
     }
 
     private static FlotillaException unknown(String name, SettingValue value) {
-        return value.invalid("unknown setting" + suggestion(name) + " The settings are " + NAMES);
+        String suggestion = meant(name.toLowerCase(Locale.ROOT))
+                .map(known -> "; did you mean " + known + "?")
+                .orElse(".");
+        return value.invalid("unknown setting" + suggestion + " The settings are " + NAMES);
     }
 
     private void readLines(Path file) {
@@ -148,19 +150,20 @@ final class SettingsFile {
         String name =
                 variable.substring(prefix.length()).toLowerCase(Locale.ROOT).replace('_', '.');
         SettingValue value = new SettingValue(text.strip(), VARIABLE + variable, Path.of(""));
-        String nearest = nearest(name);
-        String meant = "unknown setting; did you mean " + prefix
-                + nearest.toUpperCase(Locale.ROOT).replace('.', '_') + "?";
-        boolean isNear = distance(name, nearest) <= Math.min(2, nearest.length() / 4);
-        if (nearest.equals(name)) {
+        if (NAMES.contains(name)) {
             override(name, value);
-        } else if (name.equals("." + nearest)) {
+        } else if (name.startsWith(".") && NAMES.contains(name.substring(1))) {
             doubts.add(value.describe(
                     "it is ignored, because the prefix is " + prefix + "; use the prefix " + prefix + "_"));
-        } else if (isNear && !SINCE_08.contains(nearest)) {
-            throw value.invalid(meant);
-        } else if (isNear || isAbbreviation(name, nearest)) {
-            doubts.add(value.describe(meant));
+        } else {
+            meant(name).ifPresent(known -> {
+                String problem = "unknown setting; did you mean " + prefix
+                        + known.toUpperCase(Locale.ROOT).replace('.', '_') + "?";
+                if (Spelling.suggest(name, List.of(known)).isPresent() && !SINCE_08.contains(known)) {
+                    throw value.invalid(problem);
+                }
+                doubts.add(value.describe(problem));
+            });
         }
     }
 
@@ -294,39 +297,11 @@ final class SettingsFile {
         return addresses;
     }
 
-    private static String suggestion(String name) {
-        String nearest = nearest(name);
-        return isAbbreviation(name, nearest)
-                        || distance(name.toLowerCase(Locale.ROOT), nearest) <= 1 + nearest.length() / 4
-                ? "; did you mean " + nearest + "?"
-                : ".";
-    }
-
-    /** Such as {@code tls.cert} or {@code state.dir}. */
-    private static boolean isAbbreviation(String name, String known) {
-        return name.contains(".") && known.startsWith(name);
-    }
-
-    private static String nearest(String name) {
-        String lower = name.toLowerCase(Locale.ROOT);
+    /** The setting that a name abbreviates, such as {@code tls.cert} or {@code state.dir}, or else misspells. */
+    private static Optional<String> meant(String name) {
         return NAMES.stream()
-                .min(Comparator.comparingInt(known -> isAbbreviation(lower, known) ? 0 : distance(lower, known)))
-                .orElseThrow();
-    }
-
-    /** The Levenshtein distance. */
-    private static int distance(String one, String other) {
-        int[] row = new int[other.length() + 1];
-        Arrays.setAll(row, column -> column);
-        for (int i = 1; i <= one.length(); i++) {
-            int diagonal = row[0];
-            row[0] = i;
-            for (int j = 1; j <= other.length(); j++) {
-                int replaced = diagonal + (one.charAt(i - 1) == other.charAt(j - 1) ? 0 : 1);
-                diagonal = row[j];
-                row[j] = Math.min(replaced, 1 + Math.min(row[j], row[j - 1]));
-            }
-        }
-        return row[other.length()];
+                .filter(known -> name.contains(".") && known.startsWith(name))
+                .findFirst()
+                .or(() -> Spelling.suggest(name, NAMES));
     }
 }

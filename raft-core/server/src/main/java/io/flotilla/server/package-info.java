@@ -1,7 +1,7 @@
 /**
  * API: runs and operates a service. {@link io.flotilla.server.ClusterServer} starts a server from {@link
  * io.flotilla.server.ServerSettings}, {@link io.flotilla.server.ClusterAdmin} operates the running cluster, and {@link
- * io.flotilla.server.StoppedServer} works on the directory of a stopped server. All use only the library's public API.
+ * io.flotilla.server.StoppedServer} works on the directory of a stopped server.
  *
  * <p>The package is flat, because its internal classes use package-private members of its public ones. Its parts are:
  *

@@ -1,10 +1,9 @@
 package io.flotilla.spring;
 
 import io.flotilla.server.UnrenderedSetting;
+import io.flotilla.server.settings.Spelling;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -126,7 +125,7 @@ record PropertyReader(Environment environment) {
 
     private static void refuseUnknown(Property property, List<String> names, boolean isShared) {
         Optional<String> meant =
-                nearest(names, property.name().substring(PREFIX.length()).replace('-', '.'));
+                Spelling.suggest(property.name().substring(PREFIX.length()).replace('-', '.'), names);
         if (meant.isPresent()) {
             throw property.invalid("unknown setting; did you mean " + PREFIX + meant.get() + "?");
         } else if (!isShared) {
@@ -174,26 +173,5 @@ record PropertyReader(Environment environment) {
 
     private static boolean isList(String name) {
         return name.equals("seeds") || name.equals(MEMBERS) || name.startsWith("clients.");
-    }
-
-    private static Optional<String> nearest(List<String> names, String unknown) {
-        return names.stream()
-                .filter(name -> distance(unknown, name) <= Math.min(2, name.length() / 4))
-                .min(Comparator.comparingInt(name -> distance(unknown, name)));
-    }
-
-    /** The Levenshtein distance. */
-    private static int distance(String one, String other) {
-        int[] row = new int[other.length() + 1];
-        Arrays.setAll(row, column -> column);
-        for (int i = 1; i <= one.length(); i++) {
-            int[] above = row.clone();
-            row[0] = i;
-            for (int j = 1; j <= other.length(); j++) {
-                int replaced = above[j - 1] + (one.charAt(i - 1) == other.charAt(j - 1) ? 0 : 1);
-                row[j] = Math.min(replaced, 1 + Math.min(above[j], row[j - 1]));
-            }
-        }
-        return row[other.length()];
     }
 }

@@ -1,0 +1,5 @@
+/** Internal: the names and the syntax of settings, which the server, the tool, the starter and the examples share. */
+@NullMarked
+package io.flotilla.server.settings;
+
+import org.jspecify.annotations.NullMarked;
