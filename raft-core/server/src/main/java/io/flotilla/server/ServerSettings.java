@@ -6,13 +6,14 @@ import io.flotilla.config.EngineConfig;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.logdb.LmdbLogDb;
 import io.flotilla.placement.PlacementConfig;
+import io.flotilla.server.settings.InvalidSettings;
 import io.flotilla.transport.NettyTransport;
 import io.flotilla.transport.NettyTransportConfig;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -465,27 +466,29 @@ public final class ServerSettings {
             return this;
         }
 
-        private void checkOptional(List<String> problems) {
+        private void checkOptional(Map<String, String> problems) {
             if (monitorAddress != null
                     && !(monitorAddress.matches("[^\\s/]+:[1-9][0-9]{0,4}")
                             && Integer.parseInt(monitorAddress.replaceFirst(".*:", "")) <= 65_535)) {
-                problems.add("monitor.listen must be host:port, such as 0.0.0.0:7100, not " + monitorAddress);
+                problems.put(
+                        "monitor.listen",
+                        "monitor.listen must be host:port, such as 0.0.0.0:7100, not " + monitorAddress);
             }
             if (electionTimeout != null && !isWithin(electionTimeout, Duration.ofMillis(300), Duration.ofSeconds(30))) {
-                problems.add("election.timeout must be within 300ms..30s, not " + electionTimeout);
+                problems.put("election.timeout", "election.timeout must be within 300ms..30s, not " + electionTimeout);
             }
             if (replaceAfter != null
                     && !replaceAfter.isZero()
                     && !isWithin(replaceAfter, Duration.ofSeconds(1), Duration.ofDays(365))) {
-                problems.add("replace.after must be 0 or within 1s..365d, not " + replaceAfter);
+                problems.put("replace.after", "replace.after must be 0 or within 1s..365d, not " + replaceAfter);
             }
             if (!checkInterval.isZero() && !isWithin(checkInterval, Duration.ofSeconds(1), Duration.ofDays(365))) {
-                problems.add("check.interval must be 0 or within 1s..365d, not " + checkInterval);
+                problems.put("check.interval", "check.interval must be 0 or within 1s..365d, not " + checkInterval);
             }
             try {
                 var unused = EngineConfig.DEFAULT.withLogBudgetBytes(Objects.requireNonNullElse(logBudgetBytes, 0L));
             } catch (FlotillaException e) {
-                problems.add("log.budget.bytes: " + e.getMessage());
+                problems.put("log.budget.bytes", "log.budget.bytes: " + e.getMessage());
             }
         }
 
@@ -500,32 +503,40 @@ public final class ServerSettings {
          */
         public ServerSettings build() {
             ServerSettings settings = new ServerSettings(this);
-            List<String> problems = new ArrayList<>();
+            Map<String, String> problems = new LinkedHashMap<>(); // by the name of their setting
+            String address = listenAddress == null ? "advertise" : "listen";
             if (!settings.listenAddress.matches(".+:[0-9]+")) {
-                problems.add("the server's address must be host:port, not " + settings.listenAddress);
+                problems.put(address, "the server's address must be host:port, not " + settings.listenAddress);
             } else if (settings.isStandalone() && !isLoopback(settings.listenAddress)) {
-                problems.add("initial.members is not set, so the server would run alone, which needs a loopback address"
-                        + " and not " + settings.listenAddress + "; set initial.members, or seeds to join a cluster");
+                problems.put(
+                        address,
+                        "initial.members is not set, so the server would run alone, which needs a loopback address"
+                                + " and not " + settings.listenAddress
+                                + "; set initial.members, or seeds to join a cluster");
             }
             if (!settings.isStandalone() && id == null) {
-                problems.add("id is not set; give each server its own");
+                problems.put("id", "id is not set; give each server its own");
             } else if (!settings.isStandalone()
                     && listenAddress == null
                     && advertisedAddress == null
                     && !initialMembers.containsKey(settings.id)
                     && !seeds.containsKey(settings.id)) {
-                problems.add("server " + id + " is not in initial.members " + settings.initialMembers.keySet()
-                        + "; correct its id, or set listen so that it joins them");
+                problems.put(
+                        "id",
+                        "server " + id + " is not in initial.members " + settings.initialMembers.keySet()
+                                + "; correct its id, or set listen so that it joins them");
             }
             if (settings.directory.startsWith(settings.stateDirectory)) {
-                problems.add("state.directory must not contain directory " + settings.directory + "; omit it");
+                problems.put(
+                        "state.directory",
+                        "state.directory must not contain directory " + settings.directory + "; omit it");
             }
             if (replicas < 1 || replicas > 31) {
-                problems.add("replicas must be within 1..31, not " + replicas);
+                problems.put("replicas", "replicas must be within 1..31, not " + replicas);
             }
             checkOptional(problems);
             if (!problems.isEmpty()) {
-                throw new FlotillaException.InvalidRequest(String.join("; ", problems));
+                throw InvalidSettings.error(String.join("; ", problems.values()), problems.keySet());
             }
             NodeHostConfig.addressBook(initialMembers);
             NodeHostConfig.addressBook(seeds);

@@ -2,6 +2,7 @@ package io.flotilla.server;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.server.settings.DurationText;
+import io.flotilla.server.settings.InvalidSettings;
 import io.flotilla.statemachine.directory.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -9,6 +10,7 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
@@ -22,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param origin the line or the variable, for messages
  * @param base where a relative path starts
  */
-record SettingValue(String text, String origin, Path base) {
+record SettingValue(String name, String text, String origin, Path base) {
     private static final Pattern SIZE = Pattern.compile("([0-9]{1,6}) ?([KMGT])iB?");
 
     String describe(String problem) {
@@ -30,11 +32,13 @@ record SettingValue(String text, String origin, Path base) {
     }
 
     FlotillaException invalid(String problem) {
-        return new FlotillaException.InvalidRequest(describe(problem));
+        return InvalidSettings.error(describe(problem), List.of(Json.printable(name)));
     }
 
-    void requireRendered(boolean isDirectory) {
-        (isDirectory ? UnrenderedSetting.problemOfDirectory(text, base) : UnrenderedSetting.problem(text))
+    void requireRendered() {
+        (name.endsWith("directory")
+                        ? UnrenderedSetting.problemOfDirectory(text, base)
+                        : UnrenderedSetting.problem(text))
                 .ifPresent(problem -> {
                     throw invalid(problem);
                 });

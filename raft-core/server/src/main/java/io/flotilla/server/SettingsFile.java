@@ -2,6 +2,7 @@ package io.flotilla.server;
 
 import io.flotilla.ClientAccess;
 import io.flotilla.FlotillaException;
+import io.flotilla.server.settings.InvalidSettings;
 import io.flotilla.server.settings.Spelling;
 import io.flotilla.transport.NettyTransportConfig;
 import java.io.IOException;
@@ -73,7 +74,7 @@ final class SettingsFile {
         if (!prefix.isEmpty()) {
             new TreeMap<>(environment).forEach((variable, text) -> settings.readVariable(prefix, variable, text));
         }
-        settings.requireRendered();
+        settings.values.values().forEach(SettingValue::requireRendered);
         return settings.toBuilder();
     }
 
@@ -81,30 +82,30 @@ final class SettingsFile {
         SettingsFile settings = new SettingsFile(prefix.isEmpty() ? "the settings" : "the settings " + prefix + "*");
         new TreeMap<>(entries).forEach((key, text) -> {
             if (key.startsWith(prefix)) {
-                settings.readEntry(
-                        key.substring(prefix.length()),
-                        new SettingValue(Objects.requireNonNullElse(text, "").strip(), key, Path.of("")));
+                String name = key.substring(prefix.length());
+                settings.readEntry(new SettingValue(
+                        name, Objects.requireNonNullElse(text, "").strip(), key, Path.of("")));
             }
         });
-        settings.requireRendered();
+        settings.values.values().forEach(SettingValue::requireRendered);
         ServerSettings.Builder builder = settings.toBuilder();
         settings.refuseDoubts(); // no release has accepted them in a map
         try {
             return builder.build();
         } catch (FlotillaException.InvalidRequest e) {
-            throw new FlotillaException.InvalidRequest(settings.source + ": " + e.getMessage(), e);
+            throw InvalidSettings.error(settings.source + ": " + e.getMessage(), InvalidSettings.of(e));
         }
     }
 
-    private void readEntry(String name, SettingValue value) {
-        if (!NAMES.contains(name)) {
-            throw unknown(name, value);
+    private void readEntry(SettingValue value) {
+        if (!NAMES.contains(value.name())) {
+            throw unknown(value);
         }
-        values.put(name, value);
+        values.put(value.name(), value);
     }
 
-    private static FlotillaException unknown(String name, SettingValue value) {
-        String suggestion = meant(name.toLowerCase(Locale.ROOT))
+    private static FlotillaException unknown(SettingValue value) {
+        String suggestion = meant(value.name().toLowerCase(Locale.ROOT))
                 .map(known -> "; did you mean " + known + "?")
                 .orElse(".");
         return value.invalid("unknown setting" + suggestion + " The settings are " + NAMES);
@@ -127,12 +128,12 @@ final class SettingsFile {
             int equals = line.indexOf('=');
             String name = line.substring(0, Math.max(0, equals)).strip();
             String place = file + ", line " + (i + 1);
-            SettingValue value =
-                    new SettingValue(line.substring(equals + 1).strip(), place + ", " + Json.printable(name), base);
+            SettingValue value = new SettingValue(
+                    name, line.substring(equals + 1).strip(), place + ", " + Json.printable(name), base);
             if (equals < 1) {
                 throw new FlotillaException.InvalidRequest(place + ": write name = value, or begin a comment with #");
             } else if (!NAMES.contains(name)) {
-                throw unknown(name, value);
+                throw unknown(value);
             } else if (value.text().matches("(.*\\s)?(#|;|//).*")
                     || (value.text().contains("#") && !isPath(name))) {
                 throw value.invalid("a comment follows the value; move it to a line of its own");
@@ -149,7 +150,7 @@ final class SettingsFile {
         }
         String name =
                 variable.substring(prefix.length()).toLowerCase(Locale.ROOT).replace('_', '.');
-        SettingValue value = new SettingValue(text.strip(), VARIABLE + variable, Path.of(""));
+        SettingValue value = new SettingValue(name, text.strip(), VARIABLE + variable, Path.of(""));
         if (NAMES.contains(name)) {
             override(name, value);
         } else if (name.startsWith(".") && NAMES.contains(name.substring(1))) {
@@ -182,10 +183,6 @@ final class SettingsFile {
         } else if (before == null) {
             doubts.add(value.describe("it is empty, which means the default; give it a value, or unset it"));
         }
-    }
-
-    private void requireRendered() {
-        values.forEach((name, value) -> value.requireRendered(name.endsWith("directory")));
     }
 
     private ServerSettings.Builder toBuilder() {

@@ -5,6 +5,7 @@ import static io.flotilla.spring.PropertyReader.PREFIX;
 import io.flotilla.FlotillaException;
 import io.flotilla.config.ClientConfig;
 import io.flotilla.server.ServerSettings;
+import io.flotilla.server.settings.InvalidSettings;
 import io.flotilla.shards.Shards;
 import io.flotilla.transport.NettyTransport;
 import io.flotilla.transport.NettyTransportConfig;
@@ -14,7 +15,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.springframework.core.env.Environment;
 import org.springframework.core.io.ResourceLoader;
@@ -32,6 +32,9 @@ final class FlotillaProperties {
             Stream.of("deployment", "seeds", "name", "tls.ca", "tls.certificate", "tls.key", "insecure", RETENTION));
 
     private static final List<String> PEERS = List.of("initial.members", "seeds");
+    /** The settings that name a directory, or that a directory records. */
+    private static final List<String> STORED = List.of("directory", "state.directory", "deployment", "id");
+
     private static final long MIN_MEMORY_BYTES = 8 << 20;
     private static final long DEFAULT_MEMORY_BYTES = 256 << 20;
 
@@ -139,28 +142,22 @@ final class FlotillaProperties {
         });
     }
 
-    /** Runs a step of the start, and adds to its failure the origins of the properties that the message mentions. */
+    /**
+     * Runs a step of the start, and adds to its failure the origins of the settings that the error carries. Any
+     * property can have caused an error that carries none, so that one gets all origins.
+     */
     <T> T explaining(Supplier<T> step) {
         try {
             return step.get();
         } catch (FlotillaException e) {
-            String message = String.valueOf(e.getMessage());
+            List<String> names = e instanceof FlotillaException.BadDirectory ? STORED : InvalidSettings.of(e);
             throw new StartFailure(
                     e,
                     values.entrySet().stream()
-                            .filter(entry -> isMentioned(entry.getKey(), entry.getValue(), message))
+                            .filter(entry -> names.isEmpty() || names.contains(entry.getKey()))
                             .map(entry -> entry.getValue().describe())
                             .toList());
         }
-    }
-
-    /** A value of one character would also match the words and numbers of a remedy. */
-    private static boolean isMentioned(String name, Property property, String message) {
-        Stream<String> parts =
-                Stream.of(property.text().split("\\s*[,=]\\s*", -1)).filter(part -> part.length() > 1);
-        return Stream.concat(Stream.of(name, PREFIX + name), parts)
-                .map(word -> Pattern.compile("(?<![\\w.])" + Pattern.quote(word) + "(?!\\w|[.:]\\w)"))
-                .anyMatch(word -> word.matcher(message).find());
     }
 
     private NettyTransportConfig transport() {

@@ -209,6 +209,15 @@ class PropertiesTest {
                 .hasMessageContainingAll(remedy, "Origin of flotilla." + name + ": Byte array resource [file 0] - 2:");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"40", "many"})
+    void errorHasTheOriginOfOnlyItsOwnSetting(String count) {
+        assertThatThrownBy(() -> server("flotilla: {directory: data, zone: replicas, replicas: " + count + "}")
+                        .serverSettings())
+                .hasMessageContaining("Origin of flotilla.replicas")
+                .hasMessageNotContainingAny("Origin of flotilla.zone", "Origin of flotilla.directory");
+    }
+
     @Test
     void twoSpellingsInOneFileMustAgree() {
         assertThatThrownBy(() -> server("flotilla: {election.timeout: 1s, election-timeout: 2s}"))

@@ -1,4 +1,4 @@
-/** Internal: the names and the syntax of settings, which the server, the tool, the starter and the examples share. */
+/** Internal: the syntax and the errors of settings, which the server, the tool, the starter and the examples share. */
 @NullMarked
 package io.flotilla.server.settings;
 
