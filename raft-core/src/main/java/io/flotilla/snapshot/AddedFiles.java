@@ -1,7 +1,7 @@
 package io.flotilla.snapshot;
 
-import io.flotilla.statemachine.PrivateFiles;
 import io.flotilla.statemachine.SnapshotFiles;
+import io.flotilla.statemachine.directory.PrivateFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;

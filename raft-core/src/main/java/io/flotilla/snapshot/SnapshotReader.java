@@ -1,8 +1,8 @@
 package io.flotilla.snapshot;
 
 import io.flotilla.spi.SnapshotStorage.StoredFile;
-import io.flotilla.statemachine.PrivateFiles;
 import io.flotilla.statemachine.SnapshotFile;
+import io.flotilla.statemachine.directory.PrivateFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -1,6 +1,6 @@
 package io.flotilla.cli;
 
-import io.flotilla.server.UnrenderedSetting;
+import io.flotilla.server.settings.UnrenderedSetting;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;

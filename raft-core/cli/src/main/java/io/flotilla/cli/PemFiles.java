@@ -1,6 +1,6 @@
 package io.flotilla.cli;
 
-import io.flotilla.server.TextFile;
+import io.flotilla.server.settings.TextFile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.StringReader;

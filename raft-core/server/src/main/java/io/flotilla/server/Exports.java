@@ -6,7 +6,7 @@ import io.flotilla.OpenSnapshot;
 import io.flotilla.Outcome;
 import io.flotilla.StateInfo;
 import io.flotilla.internal.SnapshotCut;
-import io.flotilla.statemachine.OpenFiles;
+import io.flotilla.statemachine.directory.OpenFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;

@@ -10,6 +10,7 @@ import io.flotilla.host.offline.PeerProbe;
 import io.flotilla.model.Member;
 import io.flotilla.model.Membership;
 import io.flotilla.placement.Placement;
+import io.flotilla.server.settings.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -3,6 +3,7 @@ package io.flotilla.server;
 import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
 import io.flotilla.RepairPlan;
+import io.flotilla.server.settings.TextFile;
 import io.flotilla.statemachine.directory.Directories;
 import io.flotilla.statemachine.directory.DurableFiles;
 import java.io.IOException;

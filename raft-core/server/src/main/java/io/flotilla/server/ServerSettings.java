@@ -7,6 +7,7 @@ import io.flotilla.config.NodeHostConfig;
 import io.flotilla.logdb.LmdbLogDb;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.server.settings.InvalidSettings;
+import io.flotilla.server.settings.UnrenderedSetting;
 import io.flotilla.transport.NettyTransport;
 import io.flotilla.transport.NettyTransportConfig;
 import java.nio.file.Path;

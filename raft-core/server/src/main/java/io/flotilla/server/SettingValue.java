@@ -3,6 +3,7 @@ package io.flotilla.server;
 import io.flotilla.FlotillaException;
 import io.flotilla.server.settings.DurationText;
 import io.flotilla.server.settings.InvalidSettings;
+import io.flotilla.server.settings.UnrenderedSetting;
 import io.flotilla.statemachine.directory.Directories;
 import java.io.IOException;
 import java.nio.file.Files;

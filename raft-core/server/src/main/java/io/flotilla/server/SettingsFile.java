@@ -4,6 +4,7 @@ import io.flotilla.ClientAccess;
 import io.flotilla.FlotillaException;
 import io.flotilla.server.settings.InvalidSettings;
 import io.flotilla.server.settings.Spelling;
+import io.flotilla.server.settings.TextFile;
 import io.flotilla.transport.NettyTransportConfig;
 import java.io.IOException;
 import java.nio.file.Files;

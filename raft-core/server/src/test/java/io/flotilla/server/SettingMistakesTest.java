@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.server.settings.UnrenderedSetting;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;

@@ -12,7 +12,7 @@ import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.ShardLimits;
 import io.flotilla.shards.move.CapacityCheck;
 import io.flotilla.shards.move.StepSize;
-import io.flotilla.statemachine.OpenFiles;
+import io.flotilla.statemachine.directory.OpenFiles;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -1,7 +1,7 @@
 package io.flotilla.spring;
 
-import io.flotilla.server.UnrenderedSetting;
 import io.flotilla.server.settings.Spelling;
+import io.flotilla.server.settings.UnrenderedSetting;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

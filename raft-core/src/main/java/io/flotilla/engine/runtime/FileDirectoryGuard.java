@@ -2,7 +2,7 @@ package io.flotilla.engine.runtime;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.spi.DirectoryGuard;
-import io.flotilla.spi.LockFile;
+import io.flotilla.statemachine.directory.LockFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;

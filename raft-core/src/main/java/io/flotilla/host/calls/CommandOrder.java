@@ -214,7 +214,7 @@ final class CommandOrder {
             Objects.requireNonNull(place.attempt).onPassed();
             passed.add(place.command);
         }
-        return passed;
+        return List.copyOf(passed);
     }
 
     private Position lowerBound(Place place) {

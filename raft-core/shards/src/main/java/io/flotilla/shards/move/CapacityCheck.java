@@ -9,7 +9,7 @@ import io.flotilla.placement.PlacementConfig;
 import io.flotilla.shards.ShardScheduler;
 import io.flotilla.shards.format.Failures;
 import io.flotilla.shards.format.Wire;
-import io.flotilla.statemachine.OpenFiles;
+import io.flotilla.statemachine.directory.OpenFiles;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;

@@ -6,7 +6,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import io.flotilla.cli.Table;
 import io.flotilla.example.kv.api.Json;
-import io.flotilla.server.TextFile;
+import io.flotilla.server.settings.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;

@@ -10,7 +10,7 @@ import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
 import io.flotilla.example.kv.api.HostPort;
 import io.flotilla.example.kv.security.NodeHttpClient;
-import io.flotilla.server.TextFile;
+import io.flotilla.server.settings.TextFile;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URLEncoder;

@@ -1,7 +1,7 @@
 package io.flotilla.example.kv.config;
 
 import io.flotilla.example.kv.api.HostPort;
-import io.flotilla.server.TextFile;
+import io.flotilla.server.settings.TextFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;

@@ -6,7 +6,7 @@ import static java.util.Objects.requireNonNull;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.example.kv.api.Durations;
 import io.flotilla.example.kv.api.HostPort;
-import io.flotilla.server.TextFile;
+import io.flotilla.server.settings.TextFile;
 import io.flotilla.statemachine.directory.DurableFiles;
 import java.io.IOException;
 import java.io.StringReader;

@@ -1,6 +1,6 @@
 package io.flotilla.example.kv.config;
 
-import io.flotilla.server.UnrenderedSetting;
+import io.flotilla.server.settings.UnrenderedSetting;
 import java.util.Optional;
 
 /** The check of a secret in the settings or the auth file. A secret may have any other printable ASCII. */

@@ -2,8 +2,8 @@ package io.flotilla.example.kv.config;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.example.kv.api.Durations;
-import io.flotilla.server.TextFile;
-import io.flotilla.server.UnrenderedSetting;
+import io.flotilla.server.settings.TextFile;
+import io.flotilla.server.settings.UnrenderedSetting;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.NoSuchFileException;

@@ -2,7 +2,7 @@ package io.flotilla.example.kv.security;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.flotilla.server.TextFile;
+import io.flotilla.server.settings.TextFile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -2,7 +2,7 @@ package io.flotilla.example.kv.security;
 
 import io.flotilla.cli.CertificateAuthority;
 import io.flotilla.example.kv.api.Role;
-import io.flotilla.server.TextFile;
+import io.flotilla.server.settings.TextFile;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Path;

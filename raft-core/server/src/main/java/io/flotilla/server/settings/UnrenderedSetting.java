@@ -1,4 +1,4 @@
-package io.flotilla.server;
+package io.flotilla.server.settings;
 
 import io.flotilla.statemachine.directory.Directories;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.flotilla.server;
+package io.flotilla.server.settings;
 
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -30,7 +30,7 @@ public final class TextFile {
         return read(file, MAX_BYTES);
     }
 
-    static String read(Path file, int maxBytes) throws IOException {
+    public static String read(Path file, int maxBytes) throws IOException {
         byte[] bytes = readBytes(file, maxBytes);
         boolean isUtf16 = bytes.length >= 2
                 && UTF_16_MARKS.contains(ByteBuffer.wrap(bytes).getChar());

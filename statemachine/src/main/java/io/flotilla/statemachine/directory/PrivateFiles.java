@@ -1,4 +1,4 @@
-package io.flotilla.statemachine;
+package io.flotilla.statemachine.directory;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;

@@ -1,4 +1,4 @@
-package io.flotilla.statemachine;
+package io.flotilla.statemachine.directory;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import java.lang.management.ManagementFactory;

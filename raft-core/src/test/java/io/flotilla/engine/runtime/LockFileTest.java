@@ -1,10 +1,11 @@
-package io.flotilla.spi;
+package io.flotilla.engine.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
-import io.flotilla.engine.runtime.FileDirectoryGuard;
+import io.flotilla.spi.DirectoryGuard;
+import io.flotilla.statemachine.directory.LockFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
