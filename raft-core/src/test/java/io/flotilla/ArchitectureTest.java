@@ -60,7 +60,7 @@ final class ArchitectureTest {
             Map.entry("raft", List.of("model", "spi", "codec")),
             Map.entry("rsm", List.of("model", "spi", "codec", "config", WORDS, STATE_MACHINES)),
             Map.entry("internal", List.of(WORDS)),
-            Map.entry("report", List.of("spi")),
+            Map.entry("report", List.of("spi", WORDS)),
             Map.entry("request", List.of("model", "spi", "codec", "config", "client", WORDS)),
             Map.entry("snapshot", List.of("model", "spi", "codec", "config", WORDS, STATE_MACHINES)),
             Map.entry(

@@ -1,5 +1,6 @@
 package io.flotilla.engine;
 
+import io.flotilla.ProblemKind;
 import io.flotilla.engine.log.LogWriter;
 import io.flotilla.engine.log.StoreStall;
 import io.flotilla.internal.ClusterGuard;
@@ -46,6 +47,16 @@ public final class EngineHealth {
         String breakdown = fatalFailure();
         String refusal = breakdown != null ? breakdown : guardFailure();
         return refusal != null ? refusal : rollbackDetector.rollbackReason();
+    }
+
+    /** The kind of a {@link #failure}. */
+    public ProblemKind failureKind() {
+        if (fatalFailure() != null) {
+            return ProblemKind.HOST_FAILED;
+        } else if (guardFailure() != null) {
+            return ProblemKind.OUTDATED_DATA;
+        }
+        return rollbackDetector.isSplitBrain() ? ProblemKind.SECOND_CLUSTER : ProblemKind.ROLLED_BACK;
     }
 
     /**

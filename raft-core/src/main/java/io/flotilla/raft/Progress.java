@@ -466,7 +466,7 @@ final class Progress {
     }
 
     String describe() {
-        return id + " " + state + " match " + match + " next " + next + (isPaused() ? " paused" : "")
+        return state + " match " + match + " next " + next + (isPaused() ? " paused" : "")
                 + (inflights.isEmpty() ? "" : " inflight " + inflights.count());
     }
 

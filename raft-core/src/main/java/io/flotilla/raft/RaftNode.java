@@ -441,8 +441,8 @@ public final class RaftNode {
         return raft().stateForRestart();
     }
 
-    /** Describes why the replica makes no progress, such as which members do not respond; otherwise null. */
-    public @Nullable String problem(long nowNs) {
+    /** Why the replica makes no progress, such as which members do not respond; empty if it does. */
+    public List<Obstacle> obstacles(long nowNs) {
         return Status.of(raft(), nowNs);
     }
 

@@ -1,35 +1,38 @@
 package io.flotilla.raft;
 
-import org.jspecify.annotations.Nullable;
+import java.util.ArrayList;
+import java.util.List;
 
-/** Describes why a replica makes no progress. */
+/** Finds why a replica makes no progress. */
 final class Status {
     private static final long NANOS_PER_MS = 1_000_000;
 
     private Status() {}
 
-    /** Null if nothing hinders the replica. */
-    static @Nullable String of(Raft raft, long nowNs) {
+    /** Empty if nothing hinders the replica. */
+    static List<Obstacle> of(Raft raft, long nowNs) {
         Role role = raft.role();
         if (role instanceof Leader leader) {
             return ofLeader(raft, leader, nowNs);
         }
         if (role instanceof Contender contender) {
-            return (role.kind() == RoleKind.CANDIDATE ? "requesting votes" : "requesting pre-votes") + " in term "
-                    + raft.term() + "; no majority: no answer from replicas "
-                    + contender.tally().missingVoters();
+            return List.of(new Obstacle.Election(
+                    role.kind() != RoleKind.CANDIDATE,
+                    raft.term(),
+                    contender.tally().missingVoters()));
         }
         if (!raft.canCampaign()
                 && role.kind() != RoleKind.LEARNER
                 && !raft.replicas().isWitness(raft.selfId())) {
-            return "not a voter of its group";
+            return List.of(new Obstacle.NotAVoter());
         }
         if (raft.leaderId() == 0) {
-            return "no known leader in term " + raft.term();
+            return List.of(new Obstacle.NoLeader(raft.term()));
         }
-        return raft.log().applyTo() < raft.log().commit()
-                ? "waiting for the log store: " + describeIndexes(raft.log())
-                : null;
+        RaftLog log = raft.log();
+        return log.applyTo() < log.commit()
+                ? List.of(new Obstacle.AwaitingStore(log.commit(), log.durableIndex(), log.lastIndex()))
+                : List.of();
     }
 
     /** See {@link Serving#awaitedIndex}. */
@@ -67,54 +70,44 @@ final class Status {
                 nowNs - raft.config().electionTimeoutNs() + 1, raft.log().lastIndex());
     }
 
-    private static @Nullable String ofLeader(Raft raft, Leader leader, long nowNs) {
-        StringBuilder text = new StringBuilder();
+    private static List<Obstacle> ofLeader(Raft raft, Leader leader, long nowNs) {
+        List<Obstacle> found = new ArrayList<>(0);
         RaftLog log = raft.log();
         if (raft.transferTarget() != 0) {
-            add(text, "transferring leadership to replica " + raft.transferTarget());
+            found.add(new Obstacle.Transferring(raft.transferTarget()));
         }
         if (log.commit() < log.lastIndex()) {
-            add(text, "waiting for a quorum: " + describeIndexes(log));
+            found.add(new Obstacle.AwaitingQuorum(log.commit(), log.durableIndex(), log.lastIndex()));
         }
         IndexedMembership replicas = raft.replicas();
         if (hasSingleCopy(raft, leader, nowNs)) {
-            add(text, "new data has a single copy, because no other full replica is keeping up");
+            found.add(new Obstacle.SingleCopy());
         }
         for (int i = 0; i < replicas.size(); i++) {
             Progress progress = leader.replication().progress(replicas.idAt(i));
             if (progress != null) {
-                addProgress(text, raft, progress, nowNs);
+                addProgress(found, raft, progress, nowNs);
             }
         }
-        return text.isEmpty() ? null : text.toString();
+        return found;
     }
 
-    private static void addProgress(StringBuilder text, Raft raft, Progress progress, long nowNs) {
+    private static void addProgress(List<Obstacle> found, Raft raft, Progress progress, long nowNs) {
         if (isSilent(raft, progress, nowNs)) {
             long silentNs = nowNs - progress.heardAtNs();
-            add(text, "replica " + progress.id() + " has not responded for " + silentNs / NANOS_PER_MS + " ms");
+            found.add(new Obstacle.Silent(progress.id(), silentNs / NANOS_PER_MS));
         }
         if (progress.isRestoring()) {
-            add(text, "replica " + progress.id() + " has not yet reported that its snapshot is restored");
+            found.add(new Obstacle.Restoring(progress.id()));
         }
         if (progress.applyLagNs() > 0 && !progress.isRestoring()) {
-            add(text, "replica " + progress.id() + " is behind in applying committed entries");
+            found.add(new Obstacle.ApplyLag(progress.id()));
         }
         if (progress.state() == Progress.State.SNAPSHOT) {
-            add(
-                    text,
-                    "replica " + progress.id() + " needs a snapshot: its match index is " + progress.match()
-                            + ", the log begins at " + raft.log().firstIndex());
+            found.add(new Obstacle.NeedsSnapshot(
+                    progress.id(), progress.match(), raft.log().firstIndex()));
         } else if (progress.state() != Progress.State.REPLICATE) {
-            add(text, "replica " + progress.describe());
+            found.add(new Obstacle.Probing(progress.id(), progress.describe()));
         }
-    }
-
-    private static String describeIndexes(RaftLog log) {
-        return "commit " + log.commit() + ", durable " + log.durableIndex() + ", last " + log.lastIndex();
-    }
-
-    private static void add(StringBuilder text, String more) {
-        text.append(text.isEmpty() ? "" : "; ").append(more);
     }
 }

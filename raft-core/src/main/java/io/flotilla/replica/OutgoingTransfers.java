@@ -1,5 +1,6 @@
 package io.flotilla.replica;
 
+import io.flotilla.Problem;
 import io.flotilla.codec.HostRequest.SnapshotNotice;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.raft.RaftNode;
@@ -295,11 +296,17 @@ public final class OutgoingTransfers {
         }
     }
 
-    void describeProblems(List<String> lines) {
+    void describeProblems(List<Problem> problems) {
         for (SnapshotTransfer transfer : all()) {
-            if (transfer.problem() != null) {
-                lines.add(replica.key() + " the member on host " + transfer.host() + " cannot catch up: "
-                        + transfer.problem());
+            Symptom found = transfer.problem();
+            if (found != null) {
+                problems.add(new Problem(
+                        found.kind(),
+                        replica.groupId(),
+                        null,
+                        transfer.host(),
+                        replica.key() + " the member on host " + transfer.host() + " cannot catch up: "
+                                + found.detail()));
             }
         }
     }

@@ -21,7 +21,6 @@ import io.flotilla.request.TransferRequest;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -568,8 +567,7 @@ final class PendingRequests {
                         request,
                         new FlotillaException.DeadlineExceeded(
                                 Outcome.NOT_APPLIED,
-                                key + " is not ready: "
-                                        + Objects.requireNonNullElse(replica.describeProblem(protocolNowNs), "ok")));
+                                key + " is not ready: " + Symptom.textOf(replica.symptoms(protocolNowNs))));
             }
             return over;
         });

@@ -2,6 +2,7 @@ package io.flotilla.replica;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.ProblemKind;
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.StoredRecord;
 import io.flotilla.model.EntryBlock;
@@ -21,6 +22,7 @@ import io.flotilla.request.TransferRequest;
 import io.flotilla.spi.LogSize;
 import io.flotilla.statemachine.CommandFailedException;
 import io.flotilla.statemachine.StateMachineKind;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -70,8 +72,8 @@ public final class Replica extends Scheduled {
      * log, but serves nothing.
      */
     private @Nullable WaitingLog waitingLog;
-    /** A status text that overrides the usual one; null for none. */
-    private @Nullable String statusOverride;
+    /** Overrides the usual symptoms; null for none. */
+    private @Nullable Symptom statusOverride;
 
     /** The protocol time of the latest call of {@link #process}. */
     private long iterationNs;
@@ -110,7 +112,7 @@ public final class Replica extends Scheduled {
         this.status = new StatusPublisher(this, raft, handle, services);
         this.lag = new LagMonitor(this, services);
         if (handle.awaitsUpgrade()) {
-            enterInstallingState(handle.statusText(), logSize);
+            enterInstallingState(new Symptom(ProblemKind.NEEDS_UPGRADE, handle.statusText()), logSize);
         }
         publish();
     }
@@ -142,7 +144,7 @@ public final class Replica extends Scheduled {
     }
 
     /** Limits the replica to elections and replication during a snapshot restore. Call before {@link #process}. */
-    public void enterInstallingState(String why, @Nullable LogSize logSize) {
+    public void enterInstallingState(Symptom why, @Nullable LogSize logSize) {
         waitingLog = new WaitingLog(logSize == null ? new LogSize(0, 0) : logSize);
         statusOverride = why;
         feed.setPaused(true);
@@ -187,9 +189,9 @@ public final class Replica extends Scheduled {
         return space != null && space.isDiskFull();
     }
 
-    /** Sets a status text that overrides the usual one; null clears it. */
-    public void overrideStatus(@Nullable String text) {
-        statusOverride = text;
+    /** Overrides the usual symptoms; null restores them. */
+    public void overrideStatus(@Nullable Symptom symptom) {
+        statusOverride = symptom;
     }
 
     /** The replica id of the member on {@code hostId}; 0 for none. */
@@ -694,16 +696,18 @@ public final class Replica extends Scheduled {
         services.onLeadership(this);
     }
 
-    /** Why the replica makes no progress; null if it does. */
-    @Nullable
-    String describeProblem(long nowNs) {
-        String protocol = raft.problem(nowNs);
-        String behind = lag.problem();
-        if (protocol == null) {
-            return behind;
+    /** Why the replica makes no progress; empty if it does. */
+    List<Symptom> symptoms(long nowNs) {
+        List<Symptom> symptoms = new ArrayList<>(0);
+        raft.obstacles(nowNs).forEach(obstacle -> symptoms.add(Symptom.of(obstacle)));
+        if (!symptoms.isEmpty()) {
+            symptoms.addAll(RequiredVersions.oldMembers(raft, services.peers()));
         }
-        protocol += RequiredVersions.describeOldMembers(raft, services.peers());
-        return behind == null ? protocol : protocol + "; " + behind;
+        Symptom behind = lag.problem();
+        if (behind != null) {
+            symptoms.add(behind);
+        }
+        return List.copyOf(symptoms);
     }
 
     /** Runs the periodic checks, about once a second. Returns whether the replica must be processed. */

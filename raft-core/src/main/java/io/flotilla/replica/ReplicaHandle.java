@@ -4,6 +4,8 @@ import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.LeaderInfo;
 import io.flotilla.Outcome;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaRole;
 import io.flotilla.codec.StoredRecord;
 import io.flotilla.codec.StoredRecord.RetainedLogRecord;
@@ -23,6 +25,7 @@ import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.statemachine.CommandFailedException;
 import io.flotilla.statemachine.StoppedException;
 import io.flotilla.statemachine.directory.StateHome;
+import java.util.List;
 import java.util.Locale;
 import java.util.SortedMap;
 import java.util.concurrent.atomic.AtomicLongFieldUpdater;
@@ -37,6 +40,8 @@ import org.jspecify.annotations.Nullable;
 public final class ReplicaHandle {
     /** The index of the entry with the initial membership. */
     private static final long BOOTSTRAP_INDEX = 1;
+
+    private static final List<Symptom> STARTING = List.of(new Symptom(ProblemKind.STARTING, "starting"));
 
     // These indexes change with every write. A volatile store would wait for all earlier stores that missed the CPU
     // cache.
@@ -84,7 +89,7 @@ public final class ReplicaHandle {
     private volatile @Nullable String snapshotFailure;
 
     /** Why the replica lacks the snapshot that it should have, for the host's health; null if it does not. */
-    private volatile @Nullable String saveProblem;
+    private volatile @Nullable Symptom saveProblem;
 
     /** The number of exports that need the newest snapshot's file. Changed under this object's lock. */
     private volatile int exports;
@@ -137,7 +142,7 @@ public final class ReplicaHandle {
         this.limit = memory.newLimit(config.maxUncommittedBytes());
         LeaderInfo nobody = new LeaderInfo(config.groupId(), 0, "", 0);
         this.status = new ReplicaStatus(
-                membership, BOOTSTRAP_INDEX, nobody, ReplicaPhase.STARTING, ReplicaRole.WAITING, "starting", false);
+                membership, BOOTSTRAP_INDEX, nobody, ReplicaPhase.STARTING, ReplicaRole.WAITING, STARTING, false);
     }
 
     public ReplicaKey key() {
@@ -202,11 +207,11 @@ public final class ReplicaHandle {
         snapshotFailure = reason;
     }
 
-    public @Nullable String saveProblem() {
+    public @Nullable Symptom saveProblem() {
         return saveProblem;
     }
 
-    void publishSaveProblem(@Nullable String problem) {
+    void publishSaveProblem(@Nullable Symptom problem) {
         saveProblem = problem;
     }
 
@@ -309,6 +314,7 @@ public final class ReplicaHandle {
 
     public GroupInfo info() {
         ReplicaStatus now = status;
+        List<Symptom> symptoms = symptoms();
         long first = firstIndex;
         long commit = commitIndex;
         long last = lastIndex;
@@ -323,14 +329,25 @@ public final class ReplicaHandle {
                 commit,
                 machine.appliedIndex(),
                 first,
-                statusText(),
-                matched.toMap());
+                Symptom.textOf(symptoms),
+                matched.toMap(),
+                Symptom.problemsOf(symptoms, key(), now.membership()));
     }
 
-    /** The status for operators. A state machine that hangs overrides everything else. */
-    public String statusText() {
+    /** A state machine that hangs overrides everything else. */
+    public List<Symptom> symptoms() {
         String hangs = stuck;
-        return hangs != null ? hangs : status.text();
+        return hangs != null ? List.of(new Symptom(ProblemKind.STUCK, hangs)) : status.symptoms();
+    }
+
+    /** The status for operators. */
+    public String statusText() {
+        return Symptom.textOf(symptoms());
+    }
+
+    /** The status as problems. */
+    public List<Problem> problems() {
+        return Symptom.problemsOf(symptoms(), key(), membership());
     }
 
     /**
@@ -443,12 +460,12 @@ public final class ReplicaHandle {
 
     /** Publishes that the replica is disabled until its next start. */
     public void publishFailure(String reason) {
-        publishPhase(ReplicaPhase.FAILED, "failed: " + reason);
+        publishPhase(ReplicaPhase.FAILED, ProblemKind.REPLICA_FAILED, "failed: " + reason);
     }
 
     /** Publishes why an initial member still waits. Its phase stays. */
     public void publishWaiting(String reason) {
-        publishPhase(status.phase(), "waiting: " + reason);
+        publishPhase(status.phase(), ProblemKind.CONFLICTING_GROUP, "waiting: " + reason);
     }
 
     void publishQuarantine(String reason, boolean forSpace) {
@@ -457,17 +474,20 @@ public final class ReplicaHandle {
     }
 
     public void publishQuarantine(String reason) {
-        publishPhase(ReplicaPhase.QUARANTINED, "quarantined: " + reason);
+        publishPhase(ReplicaPhase.QUARANTINED, ProblemKind.QUARANTINED, "quarantined: " + reason);
     }
 
     public void publishRemoval() {
-        publishPhase(ReplicaPhase.REMOVED, "removed from its group; it must rejoin to become a member again");
+        publishPhase(
+                ReplicaPhase.REMOVED,
+                ProblemKind.REMOVED,
+                "removed from its group; it must rejoin to become a member again");
     }
 
     /** Publishes that this initial member is deleted, because another initial member has another group. */
     public void publishRefusal(String reason) {
         refusal = reason;
-        publishPhase(ReplicaPhase.REMOVED, reason);
+        publishPhase(ReplicaPhase.REMOVED, ProblemKind.CONFLICTING_GROUP, reason);
     }
 
     /** The reason of {@link #publishRefusal}; null if it was not called. */
@@ -482,7 +502,7 @@ public final class ReplicaHandle {
 
     public void publishDestruction() {
         destroyed = true;
-        publishPhase(ReplicaPhase.REMOVED, "its group was destroyed");
+        publishPhase(ReplicaPhase.REMOVED, ProblemKind.REMOVED, "its group was destroyed");
     }
 
     /** Whether the replica was removed because its group was destroyed. */
@@ -568,7 +588,11 @@ public final class ReplicaHandle {
     }
 
     /** Publishes a phase other than {@code RUNNING}, and why the replica is in it. */
-    public void publishPhase(ReplicaPhase phase, String text) {
+    public void publishPhase(ReplicaPhase phase, ProblemKind kind, String text) {
+        publishPhase(phase, List.of(new Symptom(kind, text)));
+    }
+
+    public void publishPhase(ReplicaPhase phase, List<Symptom> symptoms) {
         ReplicaRole role = switch (phase) {
             case INSTALLING -> ReplicaRole.INSTALLING;
             case FAILED -> ReplicaRole.FAILED;
@@ -576,20 +600,20 @@ public final class ReplicaHandle {
             case REMOVED -> ReplicaRole.REMOVED;
             default -> ReplicaRole.WAITING;
         };
-        publishPhase(phase, role, text, false);
+        publishPhase(phase, role, symptoms, false);
     }
 
     /** @param routine see {@link ReplicaStatus#isRoutine} */
-    void publishPhase(ReplicaPhase phase, ReplicaRole role, String text, boolean routine) {
+    void publishPhase(ReplicaPhase phase, ReplicaRole role, List<Symptom> symptoms, boolean routine) {
         ReplicaStatus now = status;
         if (now.phase() != phase
                 || now.role() != role
                 || now.isRoutine() != routine
-                || !now.text().equals(text)) {
+                || !now.symptoms().equals(symptoms)) {
             assert now.phase().mayBecome(phase) : key() + " cannot go from " + now.phase() + " to " + phase;
             removed = phase == ReplicaPhase.REMOVED;
             status = new ReplicaStatus(
-                    now.membership(), now.membershipIndex(), now.leader(), phase, role, text, routine);
+                    now.membership(), now.membershipIndex(), now.leader(), phase, role, symptoms, routine);
             notifyWatcher();
         }
     }

@@ -3,6 +3,7 @@ package io.flotilla.replica;
 import io.flotilla.LeaderInfo;
 import io.flotilla.ReplicaRole;
 import io.flotilla.model.Membership;
+import java.util.List;
 
 /**
  * The part of a replica's state that changes rarely, as one immutable value. {@link ReplicaHandle} holds the current
@@ -12,8 +13,8 @@ import io.flotilla.model.Membership;
  * @param membershipIndex the log index of that membership
  * @param leader the leader, as far as this replica knows
  * @param role the role in the protocol while the replica is {@code RUNNING}; otherwise the public name of the phase
- * @param text why the replica makes no progress; "ok" otherwise
- * @param isRoutine whether the text describes only the work in progress of a healthy group
+ * @param symptoms why the replica makes no progress; empty if it does
+ * @param isRoutine whether the symptoms are only the work in progress of a healthy group
  */
 public record ReplicaStatus(
         Membership membership,
@@ -21,8 +22,13 @@ public record ReplicaStatus(
         LeaderInfo leader,
         ReplicaPhase phase,
         ReplicaRole role,
-        String text,
+        List<Symptom> symptoms,
         boolean isRoutine) {
+
+    /** The symptoms as a text; "ok" if there are none. */
+    public String text() {
+        return Symptom.textOf(symptoms);
+    }
 
     /** Whether the replica is active and knows a leader. */
     public boolean isReady() {
@@ -48,10 +54,10 @@ public record ReplicaStatus(
     }
 
     ReplicaStatus withMembership(Membership inForce, long index) {
-        return new ReplicaStatus(inForce, index, leader, phase, role, text, isRoutine);
+        return new ReplicaStatus(inForce, index, leader, phase, role, symptoms, isRoutine);
     }
 
     ReplicaStatus withLeader(LeaderInfo newLeader) {
-        return new ReplicaStatus(membership, membershipIndex, newLeader, phase, role, text, isRoutine);
+        return new ReplicaStatus(membership, membershipIndex, newLeader, phase, role, symptoms, isRoutine);
     }
 }

@@ -1,12 +1,12 @@
 package io.flotilla.replica;
 
+import io.flotilla.ProblemKind;
 import io.flotilla.codec.Handshake;
 import io.flotilla.model.Member;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.raft.RaftNode;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,18 +58,23 @@ final class RequiredVersions {
                 && index > new RequiredVersions(raft.memberships(), Handshake.applicationVersion(features)).applyLimit;
     }
 
-    /** Describes the members that wait for an upgrade, each after a semicolon; empty if there are none. */
-    static String describeOldMembers(RaftNode raft, PeerStatus peers) {
+    /** The members that wait for an upgrade. */
+    static List<Symptom> oldMembers(RaftNode raft, PeerStatus peers) {
         int required = raft.membership().features().applicationVersion();
         if (required == 0) {
-            return "";
+            return List.of();
         }
         return raft.membership().members().values().stream()
                 .filter(member -> isTooOld(raft, peers, member, raft.lastIndex()))
-                .map(member -> "; host " + member.hostId() + " has application version "
-                        + Handshake.applicationVersion(peers.featuresOf(member.hostId())) + ", but the group requires "
-                        + required + "; upgrade that host")
-                .collect(Collectors.joining());
+                .map(member -> new Symptom(
+                        ProblemKind.NEEDS_UPGRADE,
+                        0,
+                        member.hostId(),
+                        "host " + member.hostId() + " has application version "
+                                + Handshake.applicationVersion(peers.featuresOf(member.hostId()))
+                                + ", but the group requires "
+                                + required + "; upgrade that host"))
+                .toList();
     }
 
     private static int versionOf(MembershipEntry entry) {

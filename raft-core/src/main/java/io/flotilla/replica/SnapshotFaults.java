@@ -1,5 +1,6 @@
 package io.flotilla.replica;
 
+import io.flotilla.ProblemKind;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import org.jspecify.annotations.Nullable;
 
@@ -37,14 +38,16 @@ final class SnapshotFaults {
         return failures > 0 && nowNs - failedNs < RETRY_NS << (urgent ? 0 : Math.min(failures - 1, MAX_DOUBLINGS));
     }
 
-    /** A line for the host's health; null if there is nothing to report. */
+    /** A symptom for the host's health; null if there is nothing to report. */
     @Nullable
-    String describe(@Nullable SnapshotRecord newest) {
+    Symptom describe(@Nullable SnapshotRecord newest) {
         String failed = "cannot take a snapshot: " + failure;
         if (!isDamaged(newest)) {
-            return failures > 0 ? failed : null;
+            return failures > 0 ? new Symptom(ProblemKind.SNAPSHOT_FAILED, failed) : null;
         }
-        return "has a missing or damaged snapshot (" + damage + "), and "
-                + (failures > 0 ? failed : "is taking a new one");
+        return new Symptom(
+                failures > 0 ? ProblemKind.SNAPSHOT_FAILED : ProblemKind.SNAPSHOT_DAMAGED,
+                "has a missing or damaged snapshot (" + damage + "), and "
+                        + (failures > 0 ? failed : "is taking a new one"));
     }
 }

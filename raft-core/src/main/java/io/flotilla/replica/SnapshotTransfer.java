@@ -1,5 +1,6 @@
 package io.flotilla.replica;
 
+import io.flotilla.ProblemKind;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.snapshot.OutgoingSnapshot;
 import io.flotilla.snapshot.SnapshotSlots;
@@ -63,7 +64,7 @@ public final class SnapshotTransfer {
     private long offeredNs;
 
     /** Why the member may need another snapshot; null if there is no reason. */
-    private @Nullable String problem;
+    private @Nullable Symptom problem;
 
     SnapshotTransfer(String host, SnapshotServices services) {
         this.host = host;
@@ -96,7 +97,7 @@ public final class SnapshotTransfer {
     }
 
     @Nullable
-    String problem() {
+    Symptom problem() {
         return problem;
     }
 
@@ -240,8 +241,9 @@ public final class SnapshotTransfer {
         if (lag < 0 || isStalled()) {
             holds = lag < 0 || newLag < lag;
             if (!holds) {
-                problem =
-                        "its lag has not shrunk since its snapshot; reduce the writes, or check that host and its link";
+                problem = new Symptom(
+                        ProblemKind.CANNOT_CATCH_UP,
+                        "its lag has not shrunk since its snapshot; reduce the writes, or check that host and its link");
             }
             lag = newLag;
             progressNs = services.nowNs();
@@ -252,7 +254,7 @@ public final class SnapshotTransfer {
     /** Gives up the pin although the transfer makes progress. */
     void unpin(String reason) {
         pinnedIndex = NO_PIN;
-        problem = reason;
+        problem = new Symptom(ProblemKind.TRANSFER_OVER_BUDGET, reason);
     }
 
     /** Gives up the slot, the file and the pin. */

@@ -2,6 +2,7 @@ package io.flotilla.replica;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.Problem;
 import io.flotilla.SnapshotInfo;
 import io.flotilla.codec.StoredRecord.RetainedLogRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
@@ -230,10 +231,10 @@ public final class Snapshots implements RetainedLog.Owner {
         return transfers != null && transfers.isAnyNeeded();
     }
 
-    /** Adds a line for each member that cannot catch up. */
-    public void describeTransferProblems(List<String> lines) {
+    /** Adds a problem for each member that cannot catch up. */
+    public void describeTransferProblems(List<Problem> problems) {
         if (transfers != null) {
-            transfers.describeProblems(lines);
+            transfers.describeProblems(problems);
         }
     }
 

@@ -1,12 +1,14 @@
 package io.flotilla.replica;
 
 import io.flotilla.LeaderInfo;
+import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaRole;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.raft.Serving;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,21 +75,22 @@ final class StatusPublisher {
     }
 
     /**
-     * Publishes the role, the status text and the match indexes.
+     * Publishes the role, the symptoms and the match indexes.
      *
-     * @param text replaces the usual text; null for none
+     * @param override replaces the usual symptoms; null for none
      */
-    void publishRole(@Nullable String text, LagMonitor lag, long nowNs) {
+    void publishRole(@Nullable Symptom override, LagMonitor lag, long nowNs) {
         if (handle.awaitsUpgrade()) {
-            handle.publishPhase(ReplicaPhase.AWAITING_UPGRADE, "waiting: " + handle.missingUpgrade());
+            handle.publishPhase(
+                    ReplicaPhase.AWAITING_UPGRADE, ProblemKind.NEEDS_UPGRADE, "waiting: " + handle.missingUpgrade());
         } else {
-            String problem = text != null ? text : replica.describeProblem(nowNs);
-            boolean advances = isAdvancing(nowNs) && text == null && !lag.cannotServe();
+            List<Symptom> symptoms = override != null ? List.of(override) : replica.symptoms(nowNs);
+            boolean advances = isAdvancing(nowNs) && override == null && !lag.cannotServe();
             handle.publishPhase(
                     replica.isInstalling() ? ReplicaPhase.INSTALLING : ReplicaPhase.RUNNING,
                     replica.isInstalling() ? ReplicaRole.INSTALLING : role(),
-                    problem == null ? "ok" : problem,
-                    problem == null || advances);
+                    symptoms,
+                    symptoms.isEmpty() || advances);
         }
         handle.publishMatched(raft.matched());
     }

@@ -9,7 +9,7 @@ final class Cause {
     static final int NAMED = 5;
 
     private final List<String> groups = new ArrayList<>();
-    private final List<String> lines = new ArrayList<>();
+    private String first = "";
     private int count;
 
     /** The line without its numbers. Those in the name or address of a host stay, because they tell causes apart. */
@@ -27,9 +27,11 @@ final class Cause {
     }
 
     void add(String group, String line) {
+        if (count == 0) {
+            first = line;
+        }
         if (count++ <= NAMED) {
             groups.add(group);
-            lines.add(line);
         }
     }
 
@@ -37,20 +39,11 @@ final class Cause {
         return count;
     }
 
-    String first() {
-        return lines.get(0);
-    }
-
-    /** Each line if there are few, and otherwise the {@link #summary}. */
-    List<String> lines() {
-        return count <= NAMED ? lines : List.of(summary());
-    }
-
     /** The first line, with the number of the others and some of their groups. */
     String summary() {
         return count == 1
-                ? lines.get(0)
-                : lines.get(0) + " (and " + (count - 1) + " more like it: groups "
+                ? first
+                : first + " (and " + (count - 1) + " more like it: groups "
                         + String.join(", ", groups.subList(1, groups.size())) + (count > groups.size() ? ", …)" : ")");
     }
 }

@@ -4,6 +4,7 @@ import static io.flotilla.api.ModelledCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.HostHealth;
+import io.flotilla.ProblemKind;
 import io.flotilla.api.GroupModel.ReplicaState;
 import io.flotilla.model.MemberRole;
 
@@ -99,7 +100,7 @@ final class ClusterChecks {
         return health.live()
                 && health.ready()
                 && health.problems().size() == singleCopies
-                && health.problems().stream().allMatch(problem -> problem.contains("single copy"));
+                && health.problemValues().stream().allMatch(problem -> problem.kind() == ProblemKind.SINGLE_COPY);
     }
 
     /** Ends all faults. Every member must then serve the model, and every host must be healthy and close cleanly. */

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.codec.FrameType;
 import io.flotilla.codec.FrameWriter;
 import io.flotilla.codec.Handshake;
@@ -209,12 +211,12 @@ class InboundDispatcherTest {
         accept(of("sim", "h2", 5, max), null, null);
         assertRefused(of("sim", "h2", 6, max), null, null, Reason.STORE_INCARNATION);
         accept(of("sim", "h3", 7, max), null, null);
-        assertThat(engine.network().incarnations().refused().messages())
+        assertThat(engine.network().incarnations().refused().problems())
                 .singleElement()
-                .asString()
-                .contains("host h2 is refused");
+                .returns(ProblemKind.PEER_REFUSED, Problem::kind)
+                .returns("h2", Problem::host);
         accept(of("sim", "h2", 5, max), null, null);
-        assertThat(engine.network().incarnations().refused().messages()).isEmpty();
+        assertThat(engine.network().incarnations().refused().problems()).isEmpty();
     }
 
     @Test

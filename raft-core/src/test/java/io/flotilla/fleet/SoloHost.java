@@ -3,6 +3,7 @@ package io.flotilla.fleet;
 import static org.awaitility.Awaitility.await;
 
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
@@ -66,6 +67,14 @@ public final class SoloHost implements AutoCloseable {
         host.startReplica(GroupConfig.founding(group, 1, Map.of(1L, "h1")), factory);
         host.ready(group, TIMEOUT).join();
         return this;
+    }
+
+    public void awaitProblem(ProblemKind kind) {
+        await().atMost(TIMEOUT).until(() -> host.health().has(kind));
+    }
+
+    public void awaitProblem(ProblemKind kind, long group) {
+        await().atMost(TIMEOUT).until(() -> host.health().has(kind, group));
     }
 
     public void awaitStatus(String text) {

@@ -3,6 +3,7 @@ package io.flotilla.progress;
 import static io.flotilla.progress.Deployment.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.ProblemKind;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.fleet.HostCounter;
@@ -42,8 +43,8 @@ class ConcurrentSnapshotsTest {
             for (int step = 0; step < 50; step++) {
                 hosts.stage.runFor(200);
                 IntStream.rangeClosed(4, 6)
-                        .forEach(host -> assertThat(hosts.host(host).status().toString())
-                                .doesNotContain("retrying the transfer"));
+                        .forEach(host -> assertThat(hosts.host(host).health().problemsOf(ProblemKind.TRANSFER_FAILED))
+                                .isEmpty());
             }
 
             assertThat(added).isCompleted();

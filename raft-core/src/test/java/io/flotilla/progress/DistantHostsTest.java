@@ -3,6 +3,7 @@ package io.flotilla.progress;
 import static io.flotilla.progress.Deployment.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.ProblemKind;
 import io.flotilla.config.LeaderBalancing;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.statemachine.StateMachineKind;
@@ -38,7 +39,7 @@ class DistantHostsTest {
         });
         fleet.stage.runFor(40_000);
 
-        assertThat(fleet.host(5).status()).doesNotContain("this host is slow");
+        assertThat(fleet.host(5).health().problemsOf(ProblemKind.HOST_SLOW)).isEmpty();
         assertThat(IntStream.rangeClosed(1, 6)
                         .mapToObj(group -> fleet.host(1).leader(group).hostId()))
                 .contains("h4", "h5");

@@ -2,6 +2,7 @@ package io.flotilla.progress;
 
 import static io.flotilla.progress.Deployment.TIMEOUT;
 
+import io.flotilla.ProblemKind;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.placement.PlacementConfig;
 import java.util.List;
@@ -32,7 +33,7 @@ class ForceDestroyTest {
                     () -> hosts.host(3).groups().recorded().stream().noneMatch(replica -> replica.groupId() == 1)
                             || members.stream()
                                     .anyMatch(host ->
-                                            hosts.stage.host(host).status().contains("destroyed group 1")),
+                                            hosts.stage.host(host).health().has(ProblemKind.REGISTRY_BLOCKED, 1)),
                     30_000);
         }
     }

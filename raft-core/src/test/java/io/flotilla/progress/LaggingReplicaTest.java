@@ -5,6 +5,7 @@ import static io.flotilla.progress.Scenarios.ELECTION_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.ProblemKind;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.sim.Setting;
 import java.util.Map;
@@ -84,7 +85,7 @@ class LaggingReplicaTest {
                                         .contains(1L)),
                         18_000))
                 .isFalse();
-        assertThat(hosts.host(2).status()).contains("the state machine is behind");
+        assertThat(hosts.host(2).health().problemsOf(ProblemKind.APPLY_BEHIND)).isNotEmpty();
         assertThat(hosts.host(1).leader(1).term()).isEqualTo(term);
     }
 

@@ -2,6 +2,8 @@ package io.flotilla.progress;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.fleet.HostCounter;
@@ -142,7 +144,11 @@ class LogBudgetTest {
             CompletableFuture<?> added = addAfterCompaction(hosts);
             hosts.runUntil(() -> false, 50_000);
 
-            assertThat(hosts.host(1).status()).contains("host h4 cannot catch up", "raise logBudgetBytes");
+            assertThat(hosts.host(1).health().problemsOf(ProblemKind.TRANSFER_OVER_BUDGET))
+                    .singleElement()
+                    .returns("h4", Problem::host)
+                    .asString()
+                    .contains("raise logBudgetBytes");
             assertThat(hosts.peakLogBytes()).isLessThan(BUDGET);
             hosts.writes.stop();
             hosts.await(added);
@@ -158,7 +164,7 @@ class LogBudgetTest {
             hosts.load(1, 10, 16_000);
             var unused = addAfterCompaction(hosts);
 
-            assertThat(hosts.runUntil(() -> hosts.host(1).status().contains("its lag has not shrunk"), 60_000))
+            assertThat(hosts.runUntil(() -> hosts.host(1).health().has(ProblemKind.CANNOT_CATCH_UP), 60_000))
                     .isTrue();
         }
     }
@@ -168,7 +174,7 @@ class LogBudgetTest {
         try (Deployment hosts = deploy(1, SMALL, StateMachineKind.IN_MEMORY)) {
             hosts.stage.snapshots("h2").setFull(true);
             hosts.load(1, 10, 20_000);
-            assertThat(hosts.runUntil(() -> hosts.host(2).status().contains("exceeds its budget"), 60_000))
+            assertThat(hosts.runUntil(() -> hosts.host(2).health().has(ProblemKind.LOG_OVER_BUDGET), 60_000))
                     .isTrue();
 
             hosts.stage.snapshots("h2").setFull(false);

@@ -3,6 +3,7 @@ package io.flotilla.progress;
 import static io.flotilla.progress.Deployment.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.ProblemKind;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.SnapshotLimits;
 import io.flotilla.engine.runtime.InternalLimits;
@@ -58,7 +59,8 @@ class SmallSnapshotsTest {
                     .toArray(CompletableFuture[]::new));
             while (!added.isDone()) {
                 hosts.stage.runFor(200);
-                assertThat(hosts.host(4).status()).doesNotContain("retrying the transfer");
+                assertThat(hosts.host(4).health().problemsOf(ProblemKind.TRANSFER_FAILED))
+                        .isEmpty();
             }
 
             assertThat(added).isCompleted();

@@ -191,6 +191,6 @@ class BadInputTest {
         node.step(new LocalInput.Campaign());
         node.advanceTo(100 * Solo.TIMEOUT);
         assertThat(node.raft().role()).isEqualTo(RoleKind.FOLLOWER);
-        assertThat(node.raft().problem(0)).isEqualTo("not a voter of its group");
+        assertThat(node.raft().obstacles(0)).containsExactly(new Obstacle.NotAVoter());
     }
 }

@@ -67,7 +67,8 @@ class CompactionTest {
         leader.apply(1);
         assertThat(isInMemory(leader, 4)).as("for replica 3").isTrue();
         leader.step(Solo.reject(3, 2, 2, 0, 0));
-        assertThat(leader.raft().problem(0)).contains("replica 3 needs a snapshot");
+        assertThat(leader.raft().obstacles(0))
+                .anyMatch(each -> each instanceof Obstacle.NeedsSnapshot needs && needs.member() == 3);
         assertThat(isInMemory(leader, 4)).isFalse();
     }
 

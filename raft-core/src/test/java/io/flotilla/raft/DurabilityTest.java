@@ -174,8 +174,8 @@ class DurabilityTest {
     void followerStatusReportsWaitingForTheLogStore() {
         ProtocolNode node = Solo.follower(3, 1);
         node.step(Solo.replicate(2, 1, 0, 0, 1, 1));
-        assertThat(node.raft().problem(0)).isEqualTo("waiting for the log store: commit 1, durable 0, last 1");
+        assertThat(node.raft().obstacles(0)).containsExactly(new Obstacle.AwaitingStore(1, 0, 1));
         node.sync();
-        assertThat(node.raft().problem(0)).isNull();
+        assertThat(node.raft().obstacles(0)).isEmpty();
     }
 }

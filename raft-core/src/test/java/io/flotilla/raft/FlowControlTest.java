@@ -33,7 +33,8 @@ class FlowControlTest {
         leader.step(new LocalInput.Compact(2));
         leader.step(Solo.reject(2, 2, 3, 0, 0));
         leader.takeSent();
-        assertThat(leader.raft().problem(0)).contains("replica 2 needs a snapshot");
+        assertThat(leader.raft().obstacles(0))
+                .anyMatch(each -> each instanceof Obstacle.NeedsSnapshot needs && needs.member() == 2);
         return leader;
     }
 
@@ -117,7 +118,8 @@ class FlowControlTest {
     void unreachableMemberStillNeedsItsSnapshot() {
         ProtocolNode leader = leaderWithoutWhatReplica2Needs();
         leader.step(new LocalInput.Unreachable(2));
-        assertThat(leader.raft().problem(0)).contains("replica 2 needs a snapshot");
+        assertThat(leader.raft().obstacles(0))
+                .anyMatch(each -> each instanceof Obstacle.NeedsSnapshot needs && needs.member() == 2);
     }
 
     @Test
@@ -153,8 +155,7 @@ class FlowControlTest {
         leader.step(new LocalInput.Compact(4));
         leader.step(Solo.ack(2, 1, 2));
         assertSends(leader);
-        assertThat(leader.raft().problem(0))
-                .contains("replica 2 needs a snapshot: its match index is 2, the log begins at 5");
+        assertThat(leader.raft().obstacles(0)).contains(new Obstacle.NeedsSnapshot(2, 2, 5));
     }
 
     @Test

@@ -184,7 +184,7 @@ class InterruptedChangeTest {
         private String words() {
             StringBuilder words = new StringBuilder(name);
             cluster.nodes()
-                    .forEach(node -> words.append('\n').append(node.raft().problem(cluster.nowNs())));
+                    .forEach(node -> words.append('\n').append(node.raft().obstacles(cluster.nowNs())));
             return words.toString();
         }
     }

@@ -91,7 +91,7 @@ class LeaderQueriesTest {
         leader.step(new LocalInput.Transfer(2));
         assertThat(leader.raft().isTransferring()).isTrue();
         assertThat(leader.raft().isQuiet()).isFalse();
-        assertThat(leader.raft().problem(0)).contains("transferring leadership to replica 2");
+        assertThat(leader.raft().obstacles(0)).contains(new Obstacle.Transferring(2));
         leader.step(new LocalInput.Tick());
         assertThat(leader.raft().isTransferring())
                 .as("a tick long before its time is over")

@@ -303,7 +303,8 @@ class LogReplicationTest {
         leader.step(new LocalInput.Compact(3));
         leader.takeSent();
         leader.step(Solo.reject(3, 2, 2, 0, 0));
-        assertThat(leader.raft().problem(0)).contains("replica 3 needs a snapshot");
+        assertThat(leader.raft().obstacles(0))
+                .anyMatch(each -> each instanceof Obstacle.NeedsSnapshot needs && needs.member() == 3);
         leader.step(new LocalInput.HeartbeatDue());
         leader.step(Solo.answer(3, 2, 0));
         assertThat(Solo.sentTo(3, leader, Replicate.class))
@@ -312,7 +313,7 @@ class LogReplicationTest {
                 .as("asks whether it still does")
                 .isEqualTo(3L);
         leader.step(Solo.ack(3, 2, 3));
-        assertThat(leader.raft().problem(0)).isNull();
+        assertThat(leader.raft().obstacles(0)).isEmpty();
     }
 
     @Test
@@ -324,7 +325,8 @@ class LogReplicationTest {
         leader.step(Solo.reject(3, 6, 3, 3, 3));
         assertThat(Solo.sentTo(3, leader, Replicate.class)).hasSizeLessThanOrEqualTo(2);
         leader.step(Solo.reject(3, 6, 2, 2, 3));
-        assertThat(leader.raft().problem(0)).contains("replica 3 needs a snapshot");
+        assertThat(leader.raft().obstacles(0))
+                .anyMatch(each -> each instanceof Obstacle.NeedsSnapshot needs && needs.member() == 3);
     }
 
     @Test

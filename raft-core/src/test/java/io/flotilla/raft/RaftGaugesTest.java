@@ -119,8 +119,7 @@ class RaftGaugesTest {
         leader.step(new LocalInput.Compact(4));
         assertThat(of(leader)).containsEntry("replicates_in_flight", 2L);
         leader.step(Solo.ack(2, 1, 2));
-        assertThat(leader.raft().problem(0))
-                .contains("replica 2 needs a snapshot: its match index is 2, the log begins at 5");
+        assertThat(leader.raft().obstacles(0)).contains(new Obstacle.NeedsSnapshot(2, 2, 5));
         assertThat(of(leader)).doesNotContainKey("replicates_in_flight");
     }
 

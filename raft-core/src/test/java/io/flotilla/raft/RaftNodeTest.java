@@ -22,7 +22,7 @@ class RaftNodeTest {
             assertThat(node.raft().term()).isEqualTo(1);
             assertThat(node.raft().commitIndex()).isEqualTo(1);
             assertThat(node.raft().hasCommittedInTerm()).isTrue();
-            assertThat(node.raft().problem(cluster.nowNs())).isNull();
+            assertThat(node.raft().obstacles(cluster.nowNs())).isEmpty();
         }
     }
 
@@ -77,7 +77,7 @@ class RaftNodeTest {
         cluster.run(3 * SECOND);
         assertThat(cluster.leader()).isSameAs(leader);
         assertThat(cluster.node(1).appliedIndex()).isEqualTo(leader.appliedIndex());
-        assertThat(leader.raft().problem(cluster.nowNs())).isNull();
+        assertThat(leader.raft().obstacles(cluster.nowNs())).isEmpty();
     }
 
     @Test

@@ -53,7 +53,7 @@ class RangeReadTest {
         ProtocolNode leader = reading();
         leader.step(new LocalInput.RangeRead(2, 1, List.of()));
         assertThat(leader.takeSent()).isEmpty();
-        assertThat(leader.raft().problem(0)).contains("2 PROBE match 0 next 1 paused");
+        assertThat(leader.raft().obstacles(0)).contains(new Obstacle.Probing(2, "PROBE match 0 next 1 paused"));
         leader.step(new LocalInput.HeartbeatDue());
         leader.takeSent();
         leader.step(Solo.answer(2, 2, 0));
@@ -70,8 +70,7 @@ class RangeReadTest {
         leader.step(new LocalInput.Compact(2));
         leader.step(new LocalInput.RangeRead(2, 1, blocks));
         assertThat(Solo.sentTo(2, leader, Replicate.class)).isEmpty();
-        assertThat(leader.raft().problem(0))
-                .contains("replica 2 needs a snapshot: its match index is 0, the log begins at 3");
+        assertThat(leader.raft().obstacles(0)).contains(new Obstacle.NeedsSnapshot(2, 0, 3));
     }
 
     @Test
@@ -82,8 +81,7 @@ class RangeReadTest {
         leader.step(new LocalInput.Compact(2));
         leader.step(Solo.ack(2, 2, 0));
         assertThat(leader.ranges()).isEmpty();
-        assertThat(leader.raft().problem(0))
-                .contains("replica 2 needs a snapshot: its match index is 0, the log begins at 3");
+        assertThat(leader.raft().obstacles(0)).contains(new Obstacle.NeedsSnapshot(2, 0, 3));
     }
 
     @Test
@@ -102,7 +100,7 @@ class RangeReadTest {
         ProtocolNode all = reading();
         all.step(Solo.ack(2, 2, 4));
         assertThat(all.ranges()).hasSize(1);
-        assertThat(all.raft().problem(0)).doesNotContain("replica 2");
+        assertThat(all.raft().obstacles(0).toString()).doesNotContain("member=2");
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.flotilla.replica;
 import static io.flotilla.replica.SnapshotTransfer.NO_PIN;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.ProblemKind;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import org.junit.jupiter.api.Test;
 
@@ -114,6 +115,6 @@ class SnapshotTransferTest {
         transfer.onCatchingUp(INDEX + 600, INDEX + 2000);
 
         assertHoldsNothing();
-        assertThat(transfer.problem()).contains("its lag has not shrunk");
+        assertThat(transfer.problem()).extracting(Symptom::kind).isEqualTo(ProblemKind.CANNOT_CATCH_UP);
     }
 }

@@ -7,6 +7,8 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -27,10 +29,6 @@ class SummariesTest {
         logger.setLevel(Level.INFO);
     }
 
-    private static List<String> lines(int groups, IntFunction<String> line) {
-        return IntStream.rangeClosed(1, groups).mapToObj(line).toList();
-    }
-
     /** A text that differs in every group, and not only in its numbers. */
     private static String unique(int group) {
         return "[" + group + ":1] failed: "
@@ -46,43 +44,56 @@ class SummariesTest {
         return lines;
     }
 
+    private static List<Problem> problems(int groups, IntFunction<Problem> problem) {
+        return new ArrayList<>(
+                IntStream.rangeClosed(1, groups).mapToObj(problem).toList());
+    }
+
     @Test
     void systemGroupKeepsItsLine() {
-        String ofPlacement = "[" + Long.MAX_VALUE + ":1] has no leader";
-        List<String> problems = new ArrayList<>(lines(20, group -> "[" + group + ":1] has no leader"));
+        Problem ofPlacement = Problem.ofGroup(ProblemKind.NO_LEADER, Long.MAX_VALUE, "any");
+        List<Problem> problems = problems(20, group -> Problem.ofGroup(ProblemKind.NO_LEADER, group, "any"));
         problems.add(ofPlacement);
 
-        assertThat(ProblemLines.summarize(problems)).hasSize(2).endsWith(ofPlacement);
+        assertThat(ProblemSummary.of(problems)).hasSize(2).endsWith(ofPlacement);
     }
 
     @Test
     void fewGroupsAndOtherProblemsKeepTheirLines() {
-        List<String> lines = new ArrayList<>(lines(5, group -> "[" + group + ":1] is behind"));
-        lines.addAll(lines(40, host -> "host h" + host + " is not connected"));
+        List<Problem> problems = problems(5, group -> Problem.ofGroup(ProblemKind.CATCHING_UP, group, "any"));
+        problems.addAll(problems(8, _ -> Problem.ofGroup(ProblemKind.STORAGE_FAULT, 1, "any")));
+        problems.addAll(problems(40, host -> Problem.ofHost(ProblemKind.PEER_DISCONNECTED, "h" + host, "any")));
 
-        assertThat(ProblemLines.summarize(lines)).isEqualTo(lines);
+        assertThat(ProblemSummary.of(problems)).isEqualTo(problems);
     }
 
     @Test
-    void numbersDoNotTellCausesApartButHostsDo() {
-        List<String> lines = new ArrayList<>(
-                lines(1_000, group -> "group " + group + " waits for host node-" + group % 2 + " at index " + group));
-        lines.add("[7:1] quarantined");
+    void kindsAndHostsTellProblemsApartButTextsDoNot() {
+        List<Problem> problems = problems(
+                1_000,
+                group -> new Problem(ProblemKind.MEMBER_SILENT, (long) group, 2L, "node-" + group % 2, unique(group)));
+        problems.add(Problem.ofGroup(ProblemKind.QUARANTINED, 7, unique(1)));
 
-        assertThat(ProblemLines.summarize(lines))
+        assertThat(ProblemSummary.lines(problems))
                 .containsExactly(
-                        "group 1 waits for host node-1 at index 1 (and 499 more like it: groups 3, 5, 7, 9, 11, …)",
-                        "group 2 waits for host node-0 at index 2 (and 499 more like it: groups 4, 6, 8, 10, 12, …)",
-                        "[7:1] quarantined");
+                        unique(1) + " (and 499 more like it: groups 3, 5, 7, 9, 11, …)",
+                        unique(2) + " (and 499 more like it: groups 4, 6, 8, 10, 12, …)",
+                        unique(1));
     }
 
     @Test
-    void causesAreBounded() {
-        assertThat(ProblemLines.summarize(lines(1_000, SummariesTest::unique)))
-                .hasSize(33)
-                .last()
-                .asString()
-                .startsWith("968 more problems have other causes, such as: " + unique(33));
+    void silentHostsDoNotHideAQuarantine() {
+        List<Problem> problems = problems(
+                1_000, group -> new Problem(ProblemKind.MEMBER_SILENT, (long) group, 2L, "h" + group % 50, "any"));
+        Problem quarantine = Problem.ofGroup(ProblemKind.QUARANTINED, 99, "any");
+        problems.add(quarantine);
+
+        assertThat(ProblemSummary.of(problems)).hasSize(51).endsWith(quarantine);
+    }
+
+    @Test
+    void causesOfTheLogAreBounded() {
+
         IntStream.rangeClosed(1, 1_000).forEach(group -> log.warn(logger, group, unique(group)));
         assertThat(takeLogged(10)).hasSize(64 + 5 + 1);
     }

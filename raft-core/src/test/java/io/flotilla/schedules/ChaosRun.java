@@ -364,7 +364,7 @@ public final class ChaosRun {
             expect(
                     node.raft().term() == leader.raft().term() && node.raft().leaderId() == leader.id(),
                     "replica " + node.id() + " does not know who leads: "
-                            + node.raft().problem(nowNs));
+                            + node.raft().obstacles(nowNs));
             expect(
                     checks.readsWaiting(node).isEmpty(),
                     "replica " + node.id() + " forgot reads " + checks.readsWaiting(node));
@@ -382,8 +382,8 @@ public final class ChaosRun {
             expect(
                     node.appliedIndex() == leader.raft().lastIndex(),
                     "replica " + node.id() + " applied " + node.appliedIndex() + " of "
-                            + leader.raft().lastIndex() + "; " + leader.raft().problem(nowNs) + "; "
-                            + node.raft().problem(nowNs));
+                            + leader.raft().lastIndex() + "; " + leader.raft().obstacles(nowNs) + "; "
+                            + node.raft().obstacles(nowNs));
         }
         for (ProtocolNode node : nodes) {
             if (node != leader) {
@@ -444,7 +444,7 @@ public final class ChaosRun {
             }
         }
         if (found == null) {
-            throw new AssertionError("nobody leads; " + nodes[0].raft().problem(nowNs));
+            throw new AssertionError("nobody leads; " + nodes[0].raft().obstacles(nowNs));
         }
         return found;
     }

@@ -23,7 +23,6 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -302,7 +301,7 @@ final class Scenario {
         RaftNode raft = node.raft();
         trace.line(node.id() + " " + raft.role() + " term " + raft.term() + " leader " + raft.leaderId() + " commit "
                 + raft.commitIndex() + " applied " + node.appliedIndex() + " durable " + raft.durableIndex() + " last "
-                + raft.lastIndex() + ": " + Objects.requireNonNullElse(raft.problem(nowNs), "ok"));
+                + raft.lastIndex() + ": " + (raft.obstacles(nowNs).isEmpty() ? "ok" : raft.obstacles(nowNs)));
     }
 
     /** The node's durable entries, as runs of one term. */

@@ -3,6 +3,8 @@ package io.flotilla.cli;
 import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
 import io.flotilla.NamedGroups;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.server.ClusterAdmin;
 import io.flotilla.server.ClusterServer;
 import io.flotilla.server.ClusterStatus;
@@ -189,10 +191,11 @@ final class StatusCommands {
                             + (server.leaving() ? " is leaving: " : " is joining groups: ")
                             + server.moves());
                 }
-                server.report().problems().stream()
-                        .filter(problem -> !server.report().warnings().contains(problem)
-                                && !status.problems().contains(problem))
-                        .forEach(problem -> lines.add(server.id() + ": " + problem));
+                server.report().problemValues().stream()
+                        .filter(problem -> problem.kind() != ProblemKind.WARNING)
+                        .map(Problem::text)
+                        .filter(text -> !status.problems().contains(text))
+                        .forEach(text -> lines.add(server.id() + ": " + text));
                 if (server.up()
                         && !server.report().ready()
                         && server.report().problems().isEmpty()) {

@@ -2,6 +2,7 @@ package io.flotilla.cli;
 
 import static java.util.stream.Collectors.joining;
 
+import io.flotilla.ProblemKind;
 import io.flotilla.server.Backup;
 import io.flotilla.server.ClusterStatus;
 import io.flotilla.server.Inspection;
@@ -26,9 +27,11 @@ import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** Writes Markdown from the tool's own help, and from the Javadoc of the settings and of the JSON's records. */
+/** Writes Markdown from the tool's own help, and from the Javadoc of settings, problems and JSON records. */
 final class ReferencePages {
     private static final Pattern JAVADOC = Pattern.compile("(?s)/\\*\\*(.*?)\\*/\\s*([^;{/]*)");
+    private static final Pattern KIND = Pattern.compile("(?s)// ([^\n]*)|/\\*\\*(.*?)\\*/\\s*([A-Z_]+)");
+    private static final Pattern PAGE = Pattern.compile("`[a-z-]+/([a-z-]+)\\.md(?:#[0-9-]*([a-z-]+))?`");
     private static final Pattern SETTING = Pattern.compile("(`[a-z.]+`(?:(?:,| and) `[a-z.]+`)*): (.*)");
 
     private ReferencePages() {}
@@ -70,6 +73,35 @@ final class ReferencePages {
         return page.toString();
     }
 
+    /** One table for each line comment among the kinds. */
+    static String problems() throws IOException {
+        StringBuilder page = new StringBuilder();
+        List<String> listed = new ArrayList<>();
+        String source = sourceOf(ProblemKind.class);
+        for (Matcher part = KIND.matcher(source.substring(source.indexOf("public enum"))); part.find(); ) {
+            if (part.group(1) != null) {
+                page.append("\n## ")
+                        .append(part.group(1))
+                        .append("\n\n| Kind | Meaning | Remedy |\n| --- | --- | --- |\n");
+                continue;
+            }
+            String[] cells = PAGE.matcher(markdown(part.group(2).replace("{@link #", "{@code ")))
+                    .replaceAll(link -> "["
+                            + Objects.requireNonNullElse(link.group(2), link.group(1))
+                                    .replace('-', ' ') + "](../" + link.group().replace("`", "") + ")")
+                    .split(" Remedy: ", -1);
+            if (cells.length != 2) {
+                throw new IllegalStateException(part.group(3) + " needs a meaning, and then \"Remedy:\"");
+            }
+            listed.add(part.group(3));
+            page.append(row("`" + part.group(3) + "`", cells[0], cells[1]));
+        }
+        if (listed.size() != ProblemKind.values().length) {
+            throw new IllegalStateException("every kind needs a Javadoc comment, but only these have one: " + listed);
+        }
+        return page.toString();
+    }
+
     static String json() throws IOException {
         List<Class<?>> records = new ArrayList<>(
                 List.of(ClusterStatus.class, ShardStatus.class, Backup.class, Inspection.class, RecoveryPlan.class));
@@ -102,6 +134,8 @@ final class ReferencePages {
                 records.add(type);
             }
             return nameOf(type);
+        } else if (type == ProblemKind.class) {
+            return "[kind](problems.md)";
         } else if (type.isEnum()) {
             return Stream.of(type.getEnumConstants())
                     .map(value -> "`" + value + "`")

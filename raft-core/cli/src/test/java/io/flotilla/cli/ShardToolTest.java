@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.flotilla.ClusterClient;
+import io.flotilla.ProblemKind;
 import io.flotilla.StoppedHost;
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.rocksdb.RocksDbStores;
@@ -157,9 +158,7 @@ class ShardToolTest {
                     .untilAsserted(() -> assertThat(run(tool, 1, "shards")).contains("--survivors"));
             await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(run(tool, 1, "status")).contains("see flotilla shards"));
-            await().atMost(TIMEOUT)
-                    .until(() ->
-                            cluster.server("a").health().problems().toString().contains("--survivors"));
+            await().atMost(TIMEOUT).until(() -> cluster.server("a").health().has(ProblemKind.RECOVERY_PENDING));
             run(tool, 2, "shards", "--survivors=");
             assertThat(run(tool, 0, "shards", "--survivors=a")).contains("No problems.");
             run(tool, 0, "status", "--wait", "--timeout=1m");
@@ -260,8 +259,8 @@ class ShardToolTest {
             survivors.forEach(id -> launch(cluster, id));
             await().atMost(TIMEOUT)
                     .until(
-                            () -> cluster.server(chosen).health().problems(),
-                            problems -> problems.toString().matches("(?s).*(damaged state|quarantined).*"));
+                            () -> cluster.server(chosen).health(),
+                            health -> health.has(ProblemKind.DAMAGED) || health.has(ProblemKind.QUARANTINED));
             cluster.stopAtOnce(survivors);
 
             assertThat(recover(cluster, survivors, group).discards()).containsExactly(chosen);

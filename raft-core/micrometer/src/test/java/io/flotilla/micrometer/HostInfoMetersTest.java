@@ -101,7 +101,8 @@ class HostInfoMetersTest {
     private static GroupInfo group(String role, long commit, long applied, Map<Long, Long> matched) {
         var members = Membership.ofVoters(new TreeMap<>(Map.of(1L, "a", 2L, "b")));
         var leader = role.equals("leader") ? new LeaderInfo(1, 1, "a", 2) : new LeaderInfo(1, 0, "", 2);
-        return new GroupInfo(1, 1, members, 1, role, leader, 100, commit, applied, 1, "ok", new TreeMap<>(matched));
+        return new GroupInfo(
+                1, 1, members, 1, role, leader, 100, commit, applied, 1, "ok", new TreeMap<>(matched), List.of());
     }
 
     private double gauge(String name, String... tags) {

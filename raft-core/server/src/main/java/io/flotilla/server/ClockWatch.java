@@ -1,5 +1,7 @@
 package io.flotilla.server;
 
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.placement.PlacementConfig;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -65,7 +67,7 @@ final class ClockWatch {
     }
 
     /** Blames this server only if most of its peers disagree with it. Of two servers, both are blamed. */
-    List<String> problems() {
+    List<Problem> problems() {
         List<Offset> all = offsets;
         List<Offset> differing = all.stream()
                 .filter(each -> Math.abs(each.aheadMs) > TOLERANCE_MS)
@@ -74,12 +76,14 @@ final class ClockWatch {
             return List.of();
         }
         long aheadMs = differing.get(differing.size() / 2).aheadMs;
-        return List.of(String.format(
-                Locale.ROOT,
-                "this server's clock is %d s %s that of %s, so the dates of the groups that it leads differ; synchronize the clocks",
-                Math.round(Math.abs(aheadMs) / 1_000.0),
-                aheadMs > 0 ? "ahead of" : "behind",
-                differing.stream().map(Offset::peer).sorted().collect(Collectors.joining(", "))));
+        return List.of(Problem.of(
+                ProblemKind.CLOCK_WRONG,
+                String.format(
+                        Locale.ROOT,
+                        "this server's clock is %d s %s that of %s, so the dates of the groups that it leads differ; synchronize the clocks",
+                        Math.round(Math.abs(aheadMs) / 1_000.0),
+                        aheadMs > 0 ? "ahead of" : "behind",
+                        differing.stream().map(Offset::peer).sorted().collect(Collectors.joining(", ")))));
     }
 
     /** By how much this clock is ahead of the median of all servers' clocks; NaN if no peer has answered. */

@@ -10,6 +10,8 @@ import io.flotilla.FlotillaException;
 import io.flotilla.NamedGroups;
 import io.flotilla.Outcome;
 import io.flotilla.internal.CommandFailure;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.server.AdminCall.Request;
 import io.flotilla.server.AdminCaller.Deadline;
 import java.nio.file.Path;
@@ -37,6 +39,10 @@ import java.util.function.Supplier;
  * administrator.
  */
 public final class ClusterAdmin {
+    /** The kinds of problem whose cause can be a command that has thrown. */
+    private static final List<ProblemKind> MAY_HIDE_A_COMMAND =
+            List.of(ProblemKind.QUARANTINED, ProblemKind.START_FAILED, ProblemKind.OMITTED, ProblemKind.UNKNOWN);
+
     private static final int MAX_FAILURES = 20;
     private static final Duration LONGEST_DRAIN = Duration.ofDays(1);
     private static final Duration POLL = Duration.ofMillis(500);
@@ -103,8 +109,7 @@ public final class ClusterAdmin {
         ClusterStatus status = widestStatus(timeout);
         // The servers share one status among all readers, so users' data needs a call of its own.
         List<CompletableFuture<List<CommandFailure>>> asked = status.servers().stream()
-                .filter(server -> server.report().problems().stream()
-                        .anyMatch(line -> line.contains("quarantined") || line.contains("more problems")))
+                .filter(server -> MAY_HIDE_A_COMMAND.stream().anyMatch(server.report()::has))
                 .map(server -> caller.on(server.id(), AdminCall.FAILURES, Request.NONE, Duration.ofSeconds(2))
                         .thenApply(AdminCall.Failures::commands)
                         .exceptionally(refused -> List.of()))
@@ -114,8 +119,11 @@ public final class ClusterAdmin {
                 .distinct()
                 .limit(MAX_FAILURES)
                 .toList()) {
-            status = status.withProblem("group " + failure.groupId() + " failed on the command at index "
-                    + failure.index() + ": " + failure.detail());
+            status = status.withProblem(Problem.ofGroup(
+                    ProblemKind.COMMAND_FAILED,
+                    failure.groupId(),
+                    "group " + failure.groupId() + " failed on the command at index " + failure.index() + ": "
+                            + failure.detail()));
         }
         return status;
     }

@@ -4,6 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.OpenSnapshot;
 import io.flotilla.Outcome;
+import io.flotilla.ProblemKind;
 import io.flotilla.StateInfo;
 import io.flotilla.internal.SnapshotCut;
 import io.flotilla.statemachine.directory.OpenFiles;
@@ -215,9 +216,9 @@ final class Exports {
             Export export, long groupId, CompletableFuture<AdminCall.Export> done, Duration timeout) {
         export.usedNs = System.nanoTime();
         if (!done.isDone() && export.usedNs - export.startedNs > STUCK_NS) {
-            String status = server.host().info(groupId).status();
-            if (status.startsWith("STUCK")) {
-                return CompletableFuture.completedFuture(new AdminCall.Export(false, 0, 0, status));
+            GroupInfo replica = server.host().info(groupId);
+            if (replica.has(ProblemKind.STUCK)) {
+                return CompletableFuture.completedFuture(new AdminCall.Export(false, 0, 0, replica.status()));
             }
         }
         return done.completeOnTimeout(RUNNING, timeout.toMillis() / 2, TimeUnit.MILLISECONDS);

@@ -2,6 +2,8 @@ package io.flotilla.server;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.server.internal.BackupHold;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,18 +41,18 @@ record Extensions(List<ServerExtension> all) implements Layers {
     }
 
     @Override
-    public List<String> problems() {
-        return lines(ServerExtension::problems);
+    public List<Problem> problems() {
+        return collect(ServerExtension::problemValues, text -> Problem.of(ProblemKind.EXTENSION, text));
     }
 
     @Override
     public List<String> warnings() {
-        return lines(ServerExtension::warnings);
+        return collect(ServerExtension::warnings, text -> text);
     }
 
     @Override
     public List<String> pendingWork() {
-        return lines(ServerExtension::pendingWork);
+        return collect(ServerExtension::pendingWork, text -> text);
     }
 
     @Override
@@ -144,14 +146,14 @@ record Extensions(List<ServerExtension> all) implements Layers {
         return IntStream.range(0, tokens.size()).filter(i -> !tokens.get(i).isEmpty());
     }
 
-    private List<String> lines(Function<ServerExtension, List<String>> question) {
-        List<String> lines = new ArrayList<>();
+    private <T> List<T> collect(Function<ServerExtension, List<T>> question, Function<String, T> ofFailure) {
+        List<T> lines = new ArrayList<>();
         for (ServerExtension each : all) {
             try {
                 lines.addAll(List.copyOf(
                         question.apply(each).stream().limit(MAX_LINES).toList()));
             } catch (RuntimeException e) {
-                lines.add("an extension cannot report its problems: " + e);
+                lines.add(ofFailure.apply("an extension cannot report its problems: " + e));
             }
         }
         return lines;

@@ -1,6 +1,7 @@
 package io.flotilla.server;
 
 import io.flotilla.server.internal.BackupHold;
+import io.flotilla.Problem;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.time.Duration;
 import java.util.List;
@@ -22,7 +23,7 @@ interface Layers {
     /** The least that the extensions need. */
     int applicationVersion();
 
-    List<String> problems();
+    List<Problem> problems();
 
     List<String> warnings();
 

@@ -4,6 +4,8 @@ import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupState;
 import io.flotilla.NodeHost;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.RecordedReplica;
 import io.flotilla.RepairPlan;
 import io.flotilla.StoppedHost;
@@ -158,14 +160,16 @@ record LocalRecovery(NodeHost host, ServerIdentity identity) {
     }
 
     /** What the recovery waits for; empty for nothing. Does not block. */
-    List<String> problems() {
+    List<Problem> problems() {
         Recovery part = identity.record().recovery();
         return part == null || part.discards().isEmpty()
                 ? List.of()
                 : List.of(
-                        part.discards().size()
-                                + " copies stay stopped until their repaired groups are verified; run flotilla"
-                                + " recover on all survivors, and start them. If one is lost or has a damaged state, inspect and recover again");
+                        Problem.of(
+                                ProblemKind.RECOVERY_PENDING,
+                                part.discards().size()
+                                        + " copies stay stopped until their repaired groups are verified; run flotilla"
+                                        + " recover on all survivors, and start them. If one is lost or has a damaged state, inspect and recover again"));
     }
 
     private CompletableFuture<Boolean> discardIfReplaced(long group) {

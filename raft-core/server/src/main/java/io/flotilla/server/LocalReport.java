@@ -4,6 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.HostHealth;
 import io.flotilla.HostInfo;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
+import io.flotilla.report.ProblemSummary;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -34,14 +37,18 @@ final class LocalReport {
     ClusterStatus.Report get() {
         HostHealth health = source.get();
         HostInfo info = server.host().info();
-        List<String> problems =
-                new ArrayList<>(health.problems().stream().limit(MAX_PROBLEMS).toList());
-        if (health.problems().size() > MAX_PROBLEMS) {
-            problems.add((health.problems().size() - MAX_PROBLEMS) + " more problems; see this server's log");
+        List<Problem> all = ProblemSummary.of(health.problemValues());
+        List<Problem> problems =
+                new ArrayList<>(all.stream().limit(MAX_PROBLEMS).toList());
+        if (all.size() > MAX_PROBLEMS) {
+            problems.add(Problem.of(
+                    ProblemKind.OMITTED, (all.size() - MAX_PROBLEMS) + " more problems; see this server's log"));
         }
         List<String> warnings = source.warnings();
         // The host's warnings are problems too, because the manual promises their exit code.
-        server.host().warnings().stream().filter(warnings::contains).forEach(problems::add);
+        server.host().warnings().stream()
+                .filter(warnings::contains)
+                .forEach(text -> problems.add(Problem.of(ProblemKind.WARNING, text)));
         ServiceState state = agent.state();
         int required = state.requiredVersion();
         return new ClusterStatus.Report(
@@ -53,10 +60,11 @@ final class LocalReport {
                 ServerAgent.below(required, info.groups()).size(),
                 logFreeBytes(),
                 info.state().freeBytes(),
-                problems,
+                problems.stream().map(Problem::text).toList(),
                 warnings,
                 server.extensions().pendingWork(),
-                !state.complete());
+                !state.complete(),
+                problems);
     }
 
     private long logFreeBytes() {

@@ -3,6 +3,8 @@ package io.flotilla.server;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupState;
 import io.flotilla.NodeHost;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.placement.ClusterView;
 import io.flotilla.placement.PlacementConfig;
 import java.time.Duration;
@@ -44,7 +46,7 @@ record LostGroups(ServerParts server) {
     }
 
     /** Describes the active groups of which no server has a replica. Blocks. */
-    List<String> search(PlacementConfig config, Duration timeout) {
+    List<Problem> search(PlacementConfig config, Duration timeout) {
         SortedMap<Long, GroupState> registry = Await.get(server.host().groups().list(timeout));
         ClusterView view = Await.get(server.host().placement().observe(ASK));
         view.groups().forEach(group -> registry.remove(group.groupId()));
@@ -53,22 +55,28 @@ record LostGroups(ServerParts server) {
         return describe(registry.keySet());
     }
 
-    List<String> describe(Collection<Long> lost) {
-        List<String> lines = new ArrayList<>();
+    List<Problem> describe(Collection<Long> lost) {
+        List<Problem> problems = new ArrayList<>();
         NavigableSet<Long> others = new TreeSet<>(lost);
         server.systemGroups().forEach((id, name) -> {
             if (others.remove(id)) {
-                lines.add("no server has a replica of the system group " + name
-                        + "; mount the disks that have one, or restore a backup");
+                problems.add(Problem.ofGroup(
+                        ProblemKind.DATA_LOST,
+                        id,
+                        "no server has a replica of the system group " + name
+                                + "; mount the disks that have one, or restore a backup"));
             }
         });
         if (!others.isEmpty()) {
-            lines.add(
-                    "no server has a replica of " + others.size() + " groups, such as " + others.first()
-                            + "; mount the disks that have"
-                            + " one, restore a backup, or give them up with flotilla abandon, and shards with flotilla shards --accept-loss");
+            problems.add(
+                    Problem.ofGroup(
+                            ProblemKind.DATA_LOST,
+                            others.first(),
+                            "no server has a replica of " + others.size() + " groups, such as " + others.first()
+                                    + "; mount the disks that have"
+                                    + " one, restore a backup, or give them up with flotilla abandon, and shards with flotilla shards --accept-loss"));
         }
-        return lines;
+        return problems;
     }
 
     /** Blocks. */

@@ -3,6 +3,8 @@ package io.flotilla.server;
 import io.flotilla.ConsistencyReport;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaRole;
 import io.flotilla.statemachine.directory.DurableFiles;
 import java.io.IOException;
@@ -72,10 +74,13 @@ final class ReplicaAudit {
         thread.interrupt();
     }
 
-    List<String> problems() {
+    List<Problem> problems() {
         return differences.entrySet().stream()
-                .map(each -> "the replicas of group " + each.getKey() + " differ: "
-                        + describe(each.getKey(), each.getValue()))
+                .map(each -> Problem.ofGroup(
+                        ProblemKind.REPLICAS_DIFFER,
+                        each.getKey(),
+                        "the replicas of group " + each.getKey() + " differ: "
+                                + describe(each.getKey(), each.getValue())))
                 .toList();
     }
 

@@ -4,6 +4,8 @@ import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.NodeHost;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaRole;
 import io.flotilla.placement.PlacementConfig;
 import java.time.Duration;
@@ -12,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,12 +45,12 @@ final class ServerAgent {
     private final LocalRecovery recovery;
     private final PeerSearch search;
     private volatile ServiceState state = ServiceState.EMPTY;
-    private volatile String problem = "the server is starting";
+    private volatile @Nullable Problem problem = Problem.of(ProblemKind.SERVER_NOT_JOINED, "the server is starting");
     private volatile boolean closed;
     /** Until the server has joined for the first time, and the extensions of a new cluster are initialized. */
     private volatile boolean starting;
 
-    private volatile List<String> lostGroups = List.of();
+    private volatile List<Problem> lostGroups = List.of();
     private Map<String, String> configuredPeers;
     private int failures;
     private long searchedNs = System.nanoTime();
@@ -64,7 +67,7 @@ final class ServerAgent {
         this.search = new PeerSearch(server);
         this.thread = server.newThread("server", this::run);
         this.starting = !identity.record().joined() || identity.record().isInitializing();
-        this.problem = starting ? problem : "";
+        this.problem = starting ? problem : null;
     }
 
     /** The application groups of these replicas that do not require {@code version} yet. */
@@ -93,11 +96,13 @@ final class ServerAgent {
         return !starting && config != null && config.hosts().containsKey(server.id());
     }
 
-    List<String> problems() {
-        List<String> problems = new ArrayList<>();
-        String step = problem;
-        if (!step.isEmpty() || !isServing()) {
-            problems.add(step.isEmpty() ? "the server is not in the cluster's configuration" : step);
+    List<Problem> problems() {
+        List<Problem> problems = new ArrayList<>();
+        Problem step = problem;
+        if (step != null) {
+            problems.add(step);
+        } else if (!isServing()) {
+            problems.add(Problem.of(ProblemKind.SERVER_NOT_JOINED, "the server is not in the cluster's configuration"));
         }
         problems.addAll(recovery.problems());
         problems.addAll(lostGroups);
@@ -141,7 +146,10 @@ final class ServerAgent {
         if (closed || (!starting && ++failures < QUIET_FAILURES)) {
             return;
         }
-        problem = cause instanceof FlotillaException ? String.valueOf(cause.getMessage()) : cause.toString();
+        boolean awaitsInit = identity.id() == null && bootstrap.awaitsInit();
+        problem = Problem.of(
+                awaitsInit ? ProblemKind.AWAITING_INIT : ProblemKind.SERVER_NOT_JOINED,
+                cause instanceof FlotillaException ? String.valueOf(cause.getMessage()) : cause.toString());
     }
 
     private void step() {
@@ -187,7 +195,7 @@ final class ServerAgent {
                 server.extensions().initialize(TIMEOUT);
                 identity.update(ServerRecord::asInitialized);
             }
-            problem = "";
+            problem = null;
             starting = false;
         }
         searchLostGroups(config);
@@ -195,9 +203,12 @@ final class ServerAgent {
         requireVersion();
         storeContents();
         problem = removed && !config.hosts().containsKey(server.id())
-                ? "this server was removed; stop it, and keep its directories, which may have the last copy of a group."
-                        + " To use its id again, run flotilla readmit " + server.id() + ", and start it on a new disk"
-                : "";
+                ? Problem.of(
+                        ProblemKind.SERVER_REMOVED,
+                        "this server was removed; stop it, and keep its directories, which may have the last copy of a group."
+                                + " To use its id again, run flotilla readmit " + server.id()
+                                + ", and start it on a new disk")
+                : null;
     }
 
     /** Stores the extensions' descriptions of the groups for offline commands, which run without extensions. */

@@ -2,6 +2,8 @@ package io.flotilla.server;
 
 import io.flotilla.ClientAccess;
 import io.flotilla.server.internal.BackupHold;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.statemachine.Meters;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.time.Duration;
@@ -50,6 +52,13 @@ public interface ServerExtension {
      */
     default List<String> problems() {
         return List.of();
+    }
+
+    /** Returns {@link #problems} with the kind {@code EXTENSION}. Override it instead, to give kinds and groups. */
+    default List<Problem> problemValues() {
+        return problems().stream()
+                .map(text -> Problem.of(ProblemKind.EXTENSION, text))
+                .toList();
     }
 
     /** As {@link #problems}, for risks that keep nothing from working now. */

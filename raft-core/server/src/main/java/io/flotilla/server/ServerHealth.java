@@ -1,7 +1,10 @@
 package io.flotilla.server;
 
 import io.flotilla.HostHealth;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.placement.PlacementConfig;
+import io.flotilla.report.ProblemSummary;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -12,7 +15,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,8 +27,26 @@ final class ServerHealth {
     private static final long LOG_INTERVAL_SECONDS = 5;
 
     private static final int MAX_LOGGED = 20;
-    /** The suffix of a problem whose cause could quote a user's data. It is replaced when the problem is logged. */
-    private static final String SEE_THE_LOG = "the server's log has the details";
+
+    /**
+     * What makes a line of the log a repetition.
+     *
+     * @param kind null for a warning
+     * @param subject a problem's host, or else its group; without both, the text without its numbers
+     */
+    private record LogKey(@Nullable ProblemKind kind, String subject) {
+        static LogKey of(Problem problem) {
+            return problem.host() != null
+                    ? new LogKey(problem.kind(), problem.host())
+                    : problem.group() != null
+                            ? new LogKey(problem.kind(), problem.group().toString())
+                            : ofText(problem.kind(), problem.text());
+        }
+
+        static LogKey ofText(@Nullable ProblemKind kind, String text) {
+            return new LogKey(kind, text.replaceAll("\\b[0-9]+", ""));
+        }
+    }
 
     final StoppedGroups stopped;
     final ReplicaAudit audit;
@@ -33,9 +55,11 @@ final class ServerHealth {
     private final ServerAgent agent;
     private final List<String> startWarnings;
     private final ScheduledExecutorService logger;
-    // These belong to the logger's thread, and hold lines without their numbers.
-    private Set<String> seen = Set.of();
-    private final Set<String> logged = new HashSet<>();
+    // These belong to the logger's thread.
+    private Set<LogKey> seen = Set.of();
+    private final Set<LogKey> logged = new HashSet<>();
+    /** The kinds that the logger's last look has found. */
+    private volatile Set<ProblemKind> kinds = Set.of();
 
     ServerHealth(ServerParts server, ServerAgent agent, List<String> startWarnings, LongSupplier wallClockMs) {
         this.server = server;
@@ -64,23 +88,50 @@ final class ServerHealth {
     HostHealth get() {
         HostHealth host = server.host().health();
         boolean serves = agent.isServing();
-        List<String> problems = new ArrayList<>(agent.problems());
+        List<Problem> problems = new ArrayList<>(agent.problems());
         problems.addAll(server.extensions().problems());
-        problems.addAll(host.problems());
+        problems.addAll(mergeSilentMembers(host.problemValues()));
         problems.addAll(audit.problems());
         problems.addAll(clocks.problems());
         String outdated = server.identity().failure();
         if (outdated != null) {
-            problems = List.of("this server serves nothing: " + outdated); // it causes all the others
+            problems = List.of(Problem.of(
+                    ProblemKind.OUTDATED_DATA, "this server serves nothing: " + outdated)); // it causes the rest
         }
+        problems = server.withNames(problems);
         return new HostHealth(
                 host.live(),
                 stopped.isReady(host) && serves,
-                server.forOperator(problems),
+                ProblemSummary.lines(problems),
                 host.breakdown(),
                 host.unreadyGroups(),
-                server.forOperator(host.missingReplicas()),
-                host.readyApartFromGroups() && serves);
+                host.missingReplicas().stream()
+                        .map(line -> ServerParts.withNames(line, null, server.systemGroups()))
+                        .toList(),
+                host.readyApartFromGroups() && serves,
+                problems);
+    }
+
+    /** A server that is down is silent in every group, and the status names that server anyway. */
+    private static List<Problem> mergeSilentMembers(List<Problem> problems) {
+        Map<Boolean, List<Problem>> silent = problems.stream()
+                .collect(Collectors.partitioningBy(problem -> problem.kind() == ProblemKind.MEMBER_SILENT));
+        List<Problem> merged = new ArrayList<>(silent.getOrDefault(false, List.of()));
+        long groups = silent.getOrDefault(true, List.of()).stream()
+                .map(Problem::group)
+                .distinct()
+                .count();
+        if (groups > 0) {
+            merged.add(Problem.of(
+                    ProblemKind.MEMBER_SILENT,
+                    "a replica does not respond in " + groups + " of the groups that this server leads"));
+        }
+        return merged;
+    }
+
+    /** Whether the server had such a problem at most five seconds ago. Unlike {@link #get}, it costs nothing. */
+    boolean had(ProblemKind kind) {
+        return kinds.contains(kind);
     }
 
     List<String> warnings() {
@@ -102,23 +153,20 @@ final class ServerHealth {
 
     /** Logs each line once, when two looks in a row have found it. */
     private void logChanges() {
-        Map<String, String> now = new LinkedHashMap<>();
+        Map<LogKey, String> now = new LinkedHashMap<>();
         try {
-            Stream.concat(
-                            get().problems().stream().map(line -> "problem: " + line),
-                            warnings().stream().map(line -> "warning: " + line))
-                    .forEach(line -> now.putIfAbsent(line.replaceAll("\\b[0-9]+", ""), line));
+            List<Problem> problems = ProblemSummary.of(get().problemValues());
+            kinds = Set.copyOf(problems.stream().map(Problem::kind).toList());
+            problems.forEach(problem -> now.putIfAbsent(LogKey.of(problem), "problem: " + problem.text()));
+            warnings().forEach(text -> now.putIfAbsent(LogKey.ofText(null, text), "warning: " + text));
         } catch (RuntimeException e) {
-            now.put("", "its health cannot be read: " + e);
+            now.put(new LogKey(null, ""), "its health cannot be read: " + e);
         }
         boolean hadProblems = hasProblem(logged);
         logged.retainAll(now.keySet());
         now.forEach((key, line) -> {
             if (seen.contains(key) && logged.size() < MAX_LOGGED && logged.add(key)) {
-                LOG.warn(
-                        "server {}: {}",
-                        server.id(),
-                        Json.printable(line).replace(SEE_THE_LOG, "see the details above"));
+                LOG.warn("server {}: {}", server.id(), Json.printable(line));
             }
         });
         seen = now.keySet();
@@ -127,7 +175,7 @@ final class ServerHealth {
         }
     }
 
-    private static boolean hasProblem(Set<String> lines) {
-        return lines.stream().anyMatch(line -> line.startsWith("problem"));
+    private static boolean hasProblem(Set<LogKey> keys) {
+        return keys.stream().anyMatch(key -> key.kind != null);
     }
 }

@@ -2,6 +2,7 @@ package io.flotilla.server;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.HostMetrics;
+import io.flotilla.ProblemKind;
 import io.flotilla.micrometer.FlotillaMetrics;
 import io.flotilla.statemachine.Meters;
 import io.micrometer.core.instrument.FunctionCounter;
@@ -63,6 +64,12 @@ final class ServerMeters implements Meters, AutoCloseable {
                 "flotilla.server.problems",
                 "Problems that flotilla status lists for this server",
                 () -> source.get().problems().size());
+        for (ProblemKind kind : ProblemKind.values()) {
+            registered.add(Gauge.builder("flotilla.server.has.problem", () -> source.had(kind) ? 1 : 0)
+                    .description("1 if this server has a problem of this kind")
+                    .tags(tags.and("kind", kind.name()))
+                    .register(registry));
+        }
         gauge(
                 "flotilla.server.warnings",
                 "Warnings that flotilla status lists for this server",

@@ -2,17 +2,16 @@ package io.flotilla.server;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.Problem;
 import io.flotilla.ReplicaRole;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,10 +27,6 @@ record ServerParts(
         ServerIdentity identity,
         ServerResolver resolver,
         Layers extensions) {
-    /** Matches a leader's health line that lists only unresponsive followers. A dead server causes one per group. */
-    private static final Pattern SILENT_FOLLOWERS = Pattern.compile("\\[[0-9:]+] (?:replica [0-9]+(?: on host [^ ]+)?"
-            + " (?:has not responded for [0-9]+ ms|PROBE match [0-9]+ next [0-9]+[^;(]*)(?:; )?)+"
-            + "(?: ?\\(and ([0-9]+) more like it: [^)]*\\))?");
 
     String id() {
         return settings.id();
@@ -50,28 +45,22 @@ record ServerParts(
         return names;
     }
 
-    /** Puts the names of system groups, and the tool's commands, into the engine's messages. */
-    List<String> forOperator(List<String> lines) {
-        List<String> named = new ArrayList<>();
-        int waiting = 0;
-        for (String line : lines) {
-            Matcher silent = SILENT_FOLLOWERS.matcher(line);
-            if (silent.matches()) {
-                waiting += 1 + (silent.group(1) == null ? 0 : Integer.parseInt(silent.group(1)));
-            } else {
-                named.add(line);
+    /** Puts the names of system groups in place of their ids. */
+    List<Problem> withNames(List<Problem> problems) {
+        SortedMap<Long, String> names = systemGroups();
+        return problems.stream()
+                .map(problem -> problem.withText(withNames(problem.text(), problem.group(), names)))
+                .toList();
+    }
+
+    /** An extension's id may be an ordinary number, so it is replaced only in a text about that {@code group}. */
+    static String withNames(String text, @Nullable Long group, Map<Long, String> names) {
+        String named = text;
+        for (Map.Entry<Long, String> each : names.entrySet()) {
+            if (each.getKey().equals(group) || ReservedGroups.contains(each.getKey())) {
+                named = named.replace(each.getKey().toString(), each.getValue());
             }
         }
-        if (waiting > 0) {
-            named.add("a replica does not respond in " + waiting + " of the groups that this server leads");
-        }
-        named.replaceAll(line -> line.replace(
-                "lost groups with Groups.forceDestroy",
-                "lost groups with flotilla abandon or flotilla shards --accept-loss"));
-        systemGroups().forEach((id, name) -> {
-            Pattern mention = Pattern.compile("(group |\\[)" + id + "\\b");
-            named.replaceAll(line -> mention.matcher(line).replaceAll("$1" + Matcher.quoteReplacement(name)));
-        });
         return named;
     }
 

@@ -1,5 +1,7 @@
 package io.flotilla.server;
 
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.server.AdminCall.Request;
 import java.util.List;
 import java.util.Map;
@@ -38,12 +40,14 @@ final class StatusCalls {
 
     CompletableFuture<ClusterStatus> status(Request request) {
         return answer(AdminCall.STATUS, request, status::get)
-                .thenApply(found ->
-                        found.servers().stream().anyMatch(each -> each.id().equals(server.id()))
-                                        || found.answeredBy().equals(server.id())
-                                ? found
-                                : found.withProblem("server " + server.id()
-                                        + " has not joined yet; its log says what it waits for"));
+                .thenApply(found -> found.servers().stream()
+                                        .anyMatch(each -> each.id().equals(server.id()))
+                                || found.answeredBy().equals(server.id())
+                        ? found
+                        : found.withProblem(Problem.ofHost(
+                                ProblemKind.SERVER_NOT_JOINED,
+                                server.id(),
+                                "server " + server.id() + " has not joined yet; its log says what it waits for")));
     }
 
     CompletableFuture<AdminCall.Groups> groups(Request request) {

@@ -6,6 +6,8 @@ import io.flotilla.GroupState;
 import io.flotilla.LeaderInfo;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaRole;
 import io.flotilla.host.placement.MoveProgress;
 import io.flotilla.model.MemberRole;
@@ -71,6 +73,7 @@ record StatusPoll(ServerParts server, LocalReport local) {
                 .mapToInt(each -> each.report().requiredVersion())
                 .max()
                 .orElse(0);
+        List<Problem> problems = server.withNames(problems(config, found, servers));
         return new ClusterStatus(
                 server.settings().deployment(),
                 server.id(),
@@ -85,13 +88,14 @@ record StatusPoll(ServerParts server, LocalReport local) {
                 config == null ? 0 : plannedMoves(config, found.view),
                 required,
                 servers,
-                server.forOperator(problems(config, found, servers)),
+                problems.stream().map(Problem::text).toList(),
                 Objects.toString(server.identity().id(), ""),
                 found.system.stream()
                         .map(group -> new ClusterStatus.SystemGroup(nameOf(group), statusOf(group, found.view)))
                         .toList(),
                 StatusWarnings.of(Await.get(hellos), servers, required),
-                unknown(config, found, servers));
+                unknown(config, found, servers),
+                problems);
     }
 
     private static List<String> unknown(
@@ -244,34 +248,47 @@ record StatusPoll(ServerParts server, LocalReport local) {
                 damaged ? "its state is damaged" : replica.problem());
     }
 
-    private List<String> problems(@Nullable PlacementConfig config, Found found, List<ClusterStatus.Server> servers) {
-        List<String> problems = new ArrayList<>();
+    private List<Problem> problems(@Nullable PlacementConfig config, Found found, List<ClusterStatus.Server> servers) {
+        List<Problem> problems = new ArrayList<>();
         Predicate<String> isUp = id -> found.view.hosts().containsKey(id)
                 && found.view.hosts().getOrDefault(id, ClusterView.Host.UP).up();
         List<ClusterStatus.Server> down =
                 servers.stream().filter(each -> !each.up()).toList();
         if (servers.size() > 2 && down.size() == servers.size() - 1) {
-            problems.add(server.id() + " reaches no other server, so this status may show only its own isolation");
+            problems.add(Problem.ofHost(
+                    ProblemKind.STATUS_INCOMPLETE,
+                    server.id(),
+                    server.id() + " reaches no other server, so this status may show only its own isolation"));
         }
         String advice = adviceForDirectories(found);
         for (ClusterStatus.Server each : down) {
-            problems.add(describeDown(each, isUp.test(each.id()), advice));
+            problems.add(Problem.ofHost(
+                    ProblemKind.SERVER_DOWN, each.id(), describeDown(each, isUp.test(each.id()), advice)));
         }
         if (config != null && !config.hosts().containsKey(server.id())) {
-            problems.add(server.id() + " has answered, but is no member of the cluster, so this status may be outdated;"
-                    + " ask another seed, and stop it if it was removed");
+            problems.add(Problem.ofHost(
+                    ProblemKind.SERVER_REMOVED,
+                    server.id(),
+                    server.id() + " has answered, but is no member of the cluster, so this status may be outdated;"
+                            + " ask another seed, and stop it if it was removed"));
         }
         problems.addAll(unobserved(found.view, servers));
         if (config != null && found.registry == null) {
             problems.add(
-                    "the metadata group does not answer, so no replica can move, and groups may be missing from"
-                            + " this status; bring back the servers that are down, or see flotilla recover if their disks are lost");
+                    Problem.ofGroup(
+                            ProblemKind.METADATA_UNAVAILABLE,
+                            Placement.METADATA_GROUP,
+                            "the metadata group does not answer, so no replica can move, and groups may be missing from"
+                                    + " this status; bring back the servers that are down, or see flotilla recover if their disks are lost"));
         }
         for (ClusterView.Group group : found.system) {
             for (GroupCondition condition : GroupCondition.values()) {
                 if (!isGone(group, config, found) && condition.holds(group, found.view, isUp)) {
-                    problems.add("the system group " + nameOf(group) + " has " + nounOf(condition) + "; "
-                            + remedy(condition));
+                    problems.add(Problem.ofGroup(
+                            kindOf(condition),
+                            group.groupId(),
+                            "the system group " + nameOf(group) + " has " + nounOf(condition) + "; "
+                                    + remedy(condition)));
                 }
             }
         }
@@ -286,7 +303,7 @@ record StatusPoll(ServerParts server, LocalReport local) {
         problems.addAll(conditions(existing, found.view, isUp));
         String obstacle = MoveProgress.obstacle(found.view);
         if (!obstacle.isEmpty()) {
-            problems.add("a move is waiting: " + obstacle);
+            problems.add(Problem.of(ProblemKind.MOVE_BLOCKED, "a move is waiting: " + obstacle));
         }
         return problems;
     }
@@ -295,13 +312,16 @@ record StatusPoll(ServerParts server, LocalReport local) {
      * Describes the servers that have answered, but not the poll of the replicas, which may have used an older
      * configuration. No move to them is planned, so the status must not pass for settled.
      */
-    static List<String> unobserved(ClusterView view, List<ClusterStatus.Server> servers) {
+    static List<Problem> unobserved(ClusterView view, List<ClusterStatus.Server> servers) {
         return servers.stream()
                 .filter(each -> {
                     ClusterView.Host polled = view.hosts().get(each.id());
                     return each.up() && (polled == null || !polled.up());
                 })
-                .map(each -> "server " + each.id() + " is up, but has not reported its replicas yet; ask again")
+                .map(each -> Problem.ofHost(
+                        ProblemKind.STATUS_INCOMPLETE,
+                        each.id(),
+                        "server " + each.id() + " is up, but has not reported its replicas yet; ask again"))
                 .toList();
     }
 
@@ -381,6 +401,17 @@ record StatusPoll(ServerParts server, LocalReport local) {
                 && LostGroups.isNowhere(group.groupId(), config, found.view);
     }
 
+    private static ProblemKind kindOf(GroupCondition condition) {
+        return switch (condition) {
+            case ELECTING -> ProblemKind.NO_LEADER;
+            case NO_QUORUM -> ProblemKind.NO_QUORUM;
+            case LOST_QUORUM -> ProblemKind.QUORUM_LOST;
+            case QUARANTINED -> ProblemKind.QUARANTINED;
+            case MISSING_REPLICA, LOST_REPLICA -> ProblemKind.TOO_FEW_COPIES;
+            case LAGGING -> ProblemKind.MEMBER_BEHIND;
+        };
+    }
+
     private static String nounOf(GroupCondition condition) {
         return switch (condition) {
             case ELECTING, NO_QUORUM -> "no leader";
@@ -392,20 +423,36 @@ record StatusPoll(ServerParts server, LocalReport local) {
     }
 
     /** Neither an election nor a rebuild helps a group that quarantines have stopped, so it gets only its own line. */
-    private static List<String> conditions(List<ClusterView.Group> groups, ClusterView view, Predicate<String> isUp) {
-        List<String> lines = new ArrayList<>();
+    private static List<Problem> conditions(List<ClusterView.Group> groups, ClusterView view, Predicate<String> isUp) {
+        List<Problem> problems = new ArrayList<>();
         Predicate<ClusterView.Group> stopped = group -> statusOf(group, view).isStoppedByQuarantine();
+        List<ClusterView.Group> halted = only(stopped, groups);
         GroupCondition.QUARANTINED
-                .describe(only(stopped, groups), view, isUp)
+                .describe(halted, view, isUp)
                 .ifPresent(
-                        text -> lines.add(
-                                text
-                                        + "; too few others are left, so they serve nothing. If a command threw, restart the servers one by one with a build that handles it. If a quarantine remains, fix the cause in that server's log, and run flotilla resume"));
+                        text -> problems.add(
+                                Problem.ofGroup(
+                                        ProblemKind.GROUP_STOPPED,
+                                        first(GroupCondition.QUARANTINED, halted, view, isUp),
+                                        text
+                                                + "; too few others are left, so they serve nothing. If a command threw, restart the servers one by one with a build that handles it. If a quarantine remains, fix the cause in that server's log, and run flotilla resume")));
         List<ClusterView.Group> others = only(stopped.negate(), groups);
         for (GroupCondition condition : GroupCondition.values()) {
-            condition.describe(others, view, isUp).ifPresent(text -> lines.add(text + "; " + remedy(condition)));
+            condition
+                    .describe(others, view, isUp)
+                    .ifPresent(text -> problems.add(Problem.ofGroup(
+                            kindOf(condition), first(condition, others, view, isUp), text + "; " + remedy(condition))));
         }
-        return lines;
+        return problems;
+    }
+
+    private static long first(
+            GroupCondition condition, List<ClusterView.Group> groups, ClusterView view, Predicate<String> isUp) {
+        return groups.stream()
+                .filter(group -> condition.holds(group, view, isUp))
+                .findFirst()
+                .orElseThrow()
+                .groupId();
     }
 
     /** Replaces the other groups by ones in no condition, so that they still count towards the total. */

@@ -4,6 +4,7 @@ import static io.flotilla.server.TestCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.flotilla.ProblemKind;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -50,16 +51,15 @@ class BackgroundChecksTest {
             cluster.miscounting.add("c");
             cluster.write(1);
             await().atMost(TIMEOUT)
-                    .untilAsserted(() -> assertThat(problems(cluster))
-                            .anyMatch(line -> line.contains("group 1 differ") && line.contains("the state of c.")));
+                    .untilAsserted(
+                            () -> assertThat(differences(cluster)).anyMatch(line -> line.contains("the state of c.")));
             assertThat(cluster.admin().status(TIMEOUT).isHealthy()).isFalse();
 
             for (String id : IDS) {
-                if (cluster.server(id).health().problems().toString().contains("group 1 differ")) {
+                if (hasFoundADifference(cluster, id)) {
                     cluster.stop(id);
                     start(cluster, id, Duration.ofSeconds(1));
-                    assertThat(cluster.server(id).health().problems())
-                            .anyMatch(line -> line.contains("group 1 differ"));
+                    assertThat(hasFoundADifference(cluster, id)).isTrue();
                 }
             }
             cluster.miscounting.clear();
@@ -137,10 +137,15 @@ class BackgroundChecksTest {
         }
     }
 
+    private static boolean hasFoundADifference(TestCluster cluster, String id) {
+        return differences(cluster).stream().anyMatch(line -> line.startsWith(id + ": "));
+    }
+
     private static List<String> differences(TestCluster cluster) {
         return cluster.running().stream()
-                .flatMap(id -> cluster.server(id).health().problems().stream().map(line -> id + ": " + line))
-                .filter(line -> line.contains("the replicas of group"))
+                .flatMap(id -> cluster.server(id).health().problemsOf(ProblemKind.REPLICAS_DIFFER).stream()
+                        .filter(problem -> problem.replica() == null)
+                        .map(problem -> id + ": " + problem.text()))
                 .toList();
     }
 }

@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.Outcome;
+import io.flotilla.ProblemKind;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.OptionalLong;
@@ -48,7 +49,8 @@ class ClusterAdminTest {
         cluster.stop("a", "b");
 
         ClusterStatus status = cluster.awaitStatus(found -> found.leaderless() == GROUPS);
-        assertThat(status.problems()).anyMatch(line -> line.startsWith("4 of 4 groups have no leader"));
+        assertThat(status.problemsOf(ProblemKind.NO_QUORUM))
+                .anyMatch(problem -> problem.text().startsWith("4 of 4 groups have no leader"));
         assertThat(admin.group(1, TIMEOUT).orElseThrow().replicas())
                 .filteredOn(replica -> replica.state().equals("down"))
                 .hasSize(2);
@@ -80,17 +82,16 @@ class ClusterAdminTest {
         assertThat(admin.remove("a", false, TIMEOUT, line -> {}).orElseThrow()).contains("2 copies in place of 3");
         cluster.startReady("d");
         assertThat(admin.remove("a", false, TIMEOUT, line -> {})).isEmpty();
-        ServerStartTest.awaitProblem(cluster.server("a"), "this server was removed");
+        ServerStartTest.awaitProblem(cluster.server("a"), ProblemKind.SERVER_REMOVED);
         byte[] request = Json.encode(AdminCall.Request.NONE.to("", TIMEOUT));
         byte[] answer = cluster.server("a")
                 .host()
                 .calls()
                 .call("a", AdminCall.STATUS.name(), request, TIMEOUT)
                 .join();
-        assertThat(AdminCall.STATUS.decode(answer).problems())
-                .anyMatch(line -> line.startsWith("a has answered, but is no member"));
+        assertThat(AdminCall.STATUS.decode(answer)).matches(found -> found.has(ProblemKind.SERVER_REMOVED, "a"));
         cluster.wipe("a");
-        ServerStartTest.awaitProblem(cluster.start("a"), "this server was removed");
+        ServerStartTest.awaitProblem(cluster.start("a"), ProblemKind.SERVER_REMOVED);
         cluster.stop("a");
         cluster.awaitSettled();
 
@@ -137,8 +138,7 @@ class ClusterAdminTest {
         admin.drain("c", TIMEOUT);
         cluster.throwing.add("c");
         cluster.write(3);
-        cluster.awaitStatus(
-                status -> status.problems().stream().anyMatch(line -> line.contains("quarantined replica: 3")));
+        cluster.awaitStatus(status -> status.has(ProblemKind.QUARANTINED, 3));
         cluster.throwing.clear();
 
         assertThat(admin.resume("c", TIMEOUT).started()).containsExactly(3L);

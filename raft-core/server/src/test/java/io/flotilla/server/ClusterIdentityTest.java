@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupState;
+import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaResolver;
 import io.flotilla.Routing;
 import io.flotilla.StoppedHost;
@@ -71,7 +72,7 @@ class ClusterIdentityTest {
             cluster.bootstrap = BootstrapMode.MANUAL;
             cluster.adjust = builder -> builder.host(config -> config.applicationVersion(2));
             cluster.start("b");
-            awaitProblem(cluster.server("a"), "flotilla init");
+            awaitProblem(cluster.server("a"), ProblemKind.AWAITING_INIT);
             cluster.admin().init(TIMEOUT);
             ClusterStatus status = cluster.awaitSettled();
             assertThat(status.requiredVersion()).isEqualTo(2);
@@ -180,8 +181,7 @@ class ClusterIdentityTest {
                 host.discard(2);
             }
             cluster.start("a");
-            assertThat(cluster.awaitStatus(
-                                    status -> status.problems().toString().contains("system group servers"))
+            assertThat(cluster.awaitStatus(status -> status.has(ProblemKind.DATA_LOST, ReservedGroups.SERVERS))
                             .problems())
                     .anyMatch(line -> line.matches(".*system group.*restore a backup"));
             cluster.awaitStatus(status -> status.problems().toString().contains("flotilla abandon"));

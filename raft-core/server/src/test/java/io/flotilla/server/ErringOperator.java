@@ -13,6 +13,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.GroupState;
 import io.flotilla.Groups;
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.server.ServerSettings.BootstrapMode;
 import java.io.IOException;
@@ -88,7 +89,7 @@ final class ErringOperator implements AutoCloseable {
         recoverWithoutTheOthers(survivors, awaitReplicated());
         start(survivors);
         for (String id : othersThan(survivors)) {
-            awaitProblem(cluster.start(id), "from before the recovery");
+            awaitProblem(cluster.start(id), ProblemKind.OUTDATED_DATA);
             obedient.giveUp(id, "give it an empty directory");
         }
     }
@@ -103,7 +104,7 @@ final class ErringOperator implements AutoCloseable {
         awaitProblem(cluster.server(odd), "replicas is 1 here");
         assertThatThrownBy(() -> cluster.admin().init(Duration.ofMillis(1))).isInstanceOf(FlotillaException.class);
         restart(List.of(odd));
-        awaitProblem(cluster.server("a"), "flotilla init");
+        awaitProblem(cluster.server("a"), ProblemKind.AWAITING_INIT);
         cluster.admin().init(TIMEOUT);
         restart(shuffled(INITIAL).subList(0, 1 + random.nextInt(3)));
         start(List.of("d", "e"));
@@ -116,9 +117,9 @@ final class ErringOperator implements AutoCloseable {
     /** Waits until all five serve, and checks the invariant with the client that has run all along. */
     void settle() {
         for (String id : cluster.running()) {
-            assertThat(cluster.server(id).health().problems())
+            assertThat(cluster.server(id).health().problemsOf(ProblemKind.REPLICAS_DIFFER))
                     .as("the background check")
-                    .noneMatch(line -> line.contains(" differ: "));
+                    .isEmpty();
         }
         cluster.awaitStatus(status -> status.servers().size() == ALL.size()
                 && status.isHealthy()
@@ -142,7 +143,7 @@ final class ErringOperator implements AutoCloseable {
         await().atMost(TIMEOUT)
                 .until(
                         () -> cluster.server("a").health(),
-                        health -> health.ready() || health.problems().toString().contains("flotilla init"));
+                        health -> health.ready() || health.has(ProblemKind.AWAITING_INIT));
         tryNewClient(INITIAL);
         for (String id : shuffled(ALL)) {
             if (INITIAL.contains(id)) {
@@ -196,7 +197,7 @@ final class ErringOperator implements AutoCloseable {
             assertThat(cluster.admin().remove(id, false, TIMEOUT, line -> {})).isEmpty();
         }
         cluster.wipe(id);
-        awaitProblem(cluster.start(id), "flotilla readmit " + id);
+        awaitProblem(cluster.start(id), ProblemKind.SERVER_REMOVED);
         cluster.admin().readmit(id, TIMEOUT);
         assertThat(cluster.admin().readmit(id, TIMEOUT)).isFalse();
     }
@@ -268,13 +269,13 @@ final class ErringOperator implements AutoCloseable {
                 cluster.stopAtOnce(lost); // stands for a link that is down during the survivors' first start
                 start(survivors);
                 start(lost);
-                lost.forEach(id -> awaitProblem(cluster.server(id), "from before the recovery"));
+                lost.forEach(id -> awaitProblem(cluster.server(id), ProblemKind.OUTDATED_DATA));
             });
         } else {
             start(survivors);
             start(lost);
         }
-        lost.forEach(id -> awaitProblem(cluster.server(id), "from before the recovery"));
+        lost.forEach(id -> awaitProblem(cluster.server(id), ProblemKind.OUTDATED_DATA));
         requireNoAcknowledgement(lost);
         restart(lost);
         requireNoAcknowledgement(lost);
@@ -413,7 +414,7 @@ final class ErringOperator implements AutoCloseable {
         start(ALL);
         // The last snapshot has seen the later starts of all others.
         List<String> disabled = order.subList(0, order.size() - 1);
-        disabled.forEach(id -> awaitProblem(cluster.server(id), "was rolled back"));
+        disabled.forEach(id -> awaitProblem(cluster.server(id), ProblemKind.ROLLED_BACK));
         obedient.resolve(disabled, order.get(order.size() - 1), replicated);
     }
 

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.ProblemKind;
 import io.flotilla.config.EngineConfig;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -75,6 +76,8 @@ class MonitorTest {
             assertThat(get(address, "/metrics"))
                     .contains(
                             "flotilla_server_problems{host_id=\"a\"} 1",
+                            "flotilla_server_has_problem{host_id=\"a\",kind=\"EXTENSION\"} 1",
+                            "flotilla_server_has_problem{host_id=\"a\",kind=\"QUARANTINED\"} 0",
                             "flotilla_server_warnings{host_id=\"a\"} 1",
                             "orders_placed_total{host_id=\"a\"} 7",
                             "jvm_memory_used_bytes",
@@ -148,9 +151,9 @@ class MonitorTest {
                         .join());
                 assertThat(status.groups()).isEqualTo(TestCluster.GROUPS);
                 assertThat(status.unknown()).containsExactly("requiredVersion");
-                assertThat(status.problems()).anyMatch(line -> line.contains("flotilla recover"));
-                assertThat(cluster.server("b").health().problems())
-                        .anyMatch(line -> line.matches("\\[metadata:.* on a.*"));
+                assertThat(status.problemsOf(ProblemKind.METADATA_UNAVAILABLE)).isNotEmpty();
+                assertThat(cluster.server("b").health().problemsOf(ProblemKind.NO_LEADER))
+                        .anyMatch(problem -> problem.text().matches("\\[metadata:.* on a.*"));
             });
         }
     }

@@ -4,6 +4,7 @@ import static io.flotilla.server.TestCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.flotilla.ProblemKind;
 import io.flotilla.RecordedReplica;
 import java.util.ArrayList;
 import java.util.List;
@@ -83,7 +84,7 @@ record ObedientOperator(TestCluster cluster, AcknowledgedCounts counts) {
                     .ignoreExceptions()
                     .until(
                             () -> ClusterAdmin.of(client).status(TIMEOUT),
-                            found -> found.problems().toString().contains("server " + id + " is down"));
+                            found -> found.has(ProblemKind.SERVER_DOWN, id));
             lines.addAll(status.problems());
             lines.addAll(status.warnings());
         }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.ProblemKind;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -108,7 +109,7 @@ class RecoveryBesideAClusterTest {
     void survivorsStartOneByOneBesideAServerThatServesNothing() {
         cluster.recover(MAJORITY);
         cluster.start("a");
-        awaitProblem(cluster.start("c"), "from before the recovery");
+        awaitProblem(cluster.start("c"), ProblemKind.OUTDATED_DATA);
 
         cluster.startReady("b");
 
@@ -162,10 +163,10 @@ class RecoveryBesideAClusterTest {
 
             await().during(Duration.ofSeconds(10))
                     .atMost(TIMEOUT)
-                    .untilAsserted(() -> ALL.forEach(
-                            id -> assertThat(cluster.server(id).health().problems())
+                    .untilAsserted(() ->
+                            ALL.forEach(id -> assertThat(cluster.server(id).health())
                                     .as(id)
-                                    .noneMatch(line -> line.contains("disabled") || line.contains("rolled back"))));
+                                    .matches(health -> health.live() && !health.has(ProblemKind.REPLICA_FAILED))));
             assertAllServe();
         }
     }
@@ -195,7 +196,7 @@ class RecoveryBesideAClusterTest {
                 Files.move(snapshots.directory(id), cluster.directory(id));
             }
 
-            MAJORITY.forEach(id -> awaitProblem(cluster.start(id), "from before the recovery"));
+            MAJORITY.forEach(id -> awaitProblem(cluster.start(id), ProblemKind.OUTDATED_DATA));
         }
     }
 

@@ -10,6 +10,8 @@ import static org.awaitility.Awaitility.await;
 import io.flotilla.ClusterClient;
 import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.RecordedReplica;
 import io.flotilla.Routing;
 import io.flotilla.StoppedHost;
@@ -64,7 +66,7 @@ class RecoveryTest {
         RecoveryPlan needless = StoppedServer.recover(cluster.settings("c").build(), cluster.inspect(List.of("c")));
         cluster.stopAtOnce(MAJORITY); // as if c could not reach them at its first start
         cluster.start("c");
-        MAJORITY.forEach(id -> awaitProblem(cluster.start(id), "from before the recovery"));
+        MAJORITY.forEach(id -> awaitProblem(cluster.start(id), ProblemKind.OUTDATED_DATA));
         assertServesNothing("a");
         cluster.stopAtOnce(ALL);
         MAJORITY.forEach(cluster::start);
@@ -79,10 +81,11 @@ class RecoveryTest {
         assertThat(back.groups()).extracting(RecoveryPlan.Group::step).containsOnly(Step.KEEP);
         cluster.startReady("a", "b");
         assertThat(cluster.count(1)).isEqualTo(count);
-        awaitProblem(cluster.start("c"), "from before the recovery to cluster " + back.cluster());
+        awaitProblem(cluster.start("c"), ProblemKind.OUTDATED_DATA);
+        awaitProblem(cluster.server("c"), back.cluster());
         cluster.awaitStatus(status -> status.problems().toString().contains("move its directories aside")
-                && status.toString().contains("a replica does not respond in")
-                && !status.toString().contains("PROBE"));
+                && status.servers().stream().anyMatch(each -> each.report().has(ProblemKind.MEMBER_SILENT))
+                && status.servers().stream().noneMatch(each -> each.report().has(ProblemKind.MEMBER_SILENT, "c")));
     }
 
     @Test
@@ -103,7 +106,7 @@ class RecoveryTest {
         }
 
         for (String id : MAJORITY) {
-            awaitProblem(cluster.server(id), "from before the recovery");
+            awaitProblem(cluster.server(id), ProblemKind.OUTDATED_DATA);
             assertThat(cluster.server(id).host().groups().recorded())
                     .filteredOn(replica -> replica.groupId() <= GROUPS)
                     .hasSize(GROUPS)
@@ -132,8 +135,9 @@ class RecoveryTest {
         try (ClusterClient client = cluster.connect(List.of("b"))) {
             await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(
-                                    ClusterAdmin.of(client).status(TIMEOUT).problems())
-                            .anyMatch(line -> line.matches("server a is down.*keep its directories.*")));
+                                    ClusterAdmin.of(client).status(TIMEOUT).problemsOf(ProblemKind.SERVER_DOWN))
+                            .anyMatch(down ->
+                                    "a".equals(down.host()) && down.text().contains("keep its directories")));
         }
         cluster.stopAtOnce(MAJORITY);
         List<Inspection> files = cluster.inspect(MAJORITY);
@@ -179,7 +183,7 @@ class RecoveryTest {
         cluster.stopAtOnce(MAJORITY);
         cluster.recover(List.of("c"));
         cluster.startReady("c");
-        MAJORITY.forEach(id -> awaitProblem(cluster.start(id), "from before the recovery"));
+        MAJORITY.forEach(id -> awaitProblem(cluster.start(id), ProblemKind.OUTDATED_DATA));
         cluster.awaitStatus(status -> status.problems().toString().contains("runs without it"));
 
         new ObedientOperator(cluster, new AcknowledgedCounts()).resolve(MAJORITY, "c", Map.of());
@@ -224,7 +228,7 @@ class RecoveryTest {
         assertThat(plan.withoutCopy()).containsExactly(new Inspection.Contents(2, ""));
 
         cluster.start("a");
-        awaitProblem(cluster.start("b"), "from before the recovery");
+        awaitProblem(cluster.start("b"), ProblemKind.OUTDATED_DATA);
         cluster.stop("b");
         assertThat(StoppedServer.recover(cluster.settings("b").build(), files, dialling))
                 .isEqualTo(plan);
@@ -247,7 +251,7 @@ class RecoveryTest {
             Files.move(root.resolve("snapshot-" + id), cluster.directory(id));
         }
         ALL.forEach(cluster::start);
-        MAJORITY.forEach(id -> awaitProblem(cluster.server(id), "was rolled back"));
+        MAJORITY.forEach(id -> awaitProblem(cluster.server(id), ProblemKind.ROLLED_BACK));
         cluster.stopAtOnce(ALL);
         assertThat(cluster.inspect(MAJORITY)).allMatch(Inspection::disabled);
 
@@ -265,7 +269,7 @@ class RecoveryTest {
     private void assertServesNothing(String id) {
         ClusterServer server = cluster.server(id);
         assertThat(server.health().ready()).isFalse();
-        assertThat(server.health().problems()).singleElement().asString().contains("serves nothing");
+        assertThat(server.health().problemValues()).singleElement().returns(ProblemKind.OUTDATED_DATA, Problem::kind);
         assertThatThrownBy(() -> server.host()
                         .propose(1, new byte[1], TIMEOUT, Routing.FORWARD)
                         .join())

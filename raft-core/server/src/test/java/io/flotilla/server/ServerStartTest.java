@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.placement.PlacementConfig;
 import java.nio.file.Path;
@@ -79,7 +80,7 @@ class ServerStartTest {
     @Tag("long")
     void soleInitialMemberBootstrapsOnlyOnRequest() {
         try (TestCluster cluster = new TestCluster(root, "orders", "a")) {
-            awaitProblem(cluster.start("a"), "run flotilla bootstrap once");
+            awaitProblem(cluster.start("a"), ProblemKind.AWAITING_INIT);
             assertThatThrownBy(
                             () -> StoppedServer.bootstrap(cluster.settings("a").build()))
                     .isInstanceOf(FlotillaException.BadDirectory.class);
@@ -195,6 +196,12 @@ class ServerStartTest {
         }
     }
 
+    static void awaitProblem(ClusterServer server, ProblemKind kind) {
+        await().atMost(TIMEOUT).until(server::health, health -> health.has(kind));
+        assertThat(server.health().ready()).isFalse();
+    }
+
+    /** Waits for a problem that quotes this, such as the message of an exception. */
     static void awaitProblem(ClusterServer server, String text) {
         await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(server.health().problems()).anyMatch(line -> line.contains(text)));

@@ -2,6 +2,7 @@ package io.flotilla.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.Problem;
 import io.flotilla.ReplicaRole;
 import io.flotilla.model.MemberRole;
 import io.flotilla.placement.ClusterView;
@@ -21,14 +22,14 @@ class StatusPollTest {
 
         assertThat(StatusPoll.unobserved(
                         view, List.of(server("a", true), server("b", true), server("c", false), server("d", true))))
-                .satisfiesExactly(
-                        late -> assertThat(late).startsWith("server b "),
-                        added -> assertThat(added).startsWith("server d "));
+                .extracting(Problem::host)
+                .containsExactly("b", "d");
     }
 
     @Test
     void drainingEveryServerThatIsUpIsAWarning() {
-        var report = new ClusterStatus.Report(true, true, "", 0, 0, 0, -1, -1, List.of(), List.of(), List.of(), false);
+        var report = new ClusterStatus.Report(
+                true, true, "", 0, 0, 0, -1, -1, List.of(), List.of(), List.of(), false, List.of());
         var drained = new ClusterStatus.Server("a", "", "", true, false, 0, 0, 0, "", report);
 
         assertThat(StatusWarnings.of(new TreeMap<>(), List.of(drained, server("b", false)), 0))

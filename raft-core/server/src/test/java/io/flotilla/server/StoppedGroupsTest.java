@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.flotilla.internal.CommandFailure;
+import io.flotilla.ProblemKind;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
@@ -42,13 +43,12 @@ class StoppedGroupsTest {
             cluster.startReady("a", "b", "c").awaitSettled();
             cluster.throwing.addAll(ids);
             var unused = cluster.client().sessions().propose(1, new byte[1], TIMEOUT);
-            ClusterStatus status =
-                    cluster.awaitStatus(each -> each.problems().toString().contains("one by one")
-                            && each.problems().toString().contains("a bug")
-                            && ids.stream()
-                                    .map(id -> cluster.server(id).health())
-                                    .allMatch(health -> health.ready()
-                                            && !health.unreadyGroups().isEmpty()));
+            ClusterStatus status = cluster.awaitStatus(each -> each.has(ProblemKind.GROUP_STOPPED)
+                    && each.problemsOf(ProblemKind.COMMAND_FAILED).toString().contains("a bug")
+                    && ids.stream()
+                            .map(id -> cluster.server(id).health())
+                            .allMatch(health ->
+                                    health.ready() && !health.unreadyGroups().isEmpty()));
             assertThat(status.toString()).doesNotContain("wait for an election", "flotilla rebuild", "2 of 3 copies");
             assertThat(cluster.server("a").host().health().ready()).isFalse();
             assertThatThrownBy(() -> cluster.admin().backup(root.resolve("backup"), TIMEOUT, line -> {}))
@@ -80,7 +80,7 @@ class StoppedGroupsTest {
             ClusterServer failed = cluster.server("a");
             cluster.throwing.add("a");
             var unused = cluster.client().sessions().propose(1, new byte[1], TIMEOUT);
-            ServerStartTest.awaitProblem(failed, "quarantined");
+            ServerStartTest.awaitProblem(failed, ProblemKind.QUARANTINED);
 
             // The silent voter may have thrown too.
             cluster.stop("b");

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.entities.Command;
 import io.flotilla.entities.Context;
@@ -32,7 +33,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -233,11 +233,12 @@ class EntityFaultsTest extends ShardFaults {
         var unused = jobs.withTimeout(Duration.ofSeconds(1)).call("endless", new Job.Count(0));
         cluster.stage.runFor(11_000);
 
-        assertThat(problems()).contains("a command has run for").doesNotContain("job/");
+        assertThat(cluster.problems(ProblemKind.HANDLER_HUNG)).isNotEmpty();
+        assertThat(cluster.problems().toString()).doesNotContain("job/");
 
         inHandler = () -> {};
         cluster.stage.runFor(20_000);
-        assertThat(problems()).isEmpty();
+        assertThat(cluster.problems()).isEmpty();
         assertThat(cluster.await(jobs.call("endless", new Job.Count(0)))).isOne();
     }
 
@@ -259,7 +260,7 @@ class EntityFaultsTest extends ShardFaults {
 
         restartAll(Lists::new);
         Shards shards = cluster.on("h1");
-        assertThat(problems()).contains("its service was created with entities");
+        assertThat(cluster.problems(ProblemKind.WRONG_BUILD)).isNotEmpty();
         assertThatThrownBy(() -> cluster.read(shards, "job/a")).hasCauseInstanceOf(FlotillaException.Unsupported.class);
         assertThatThrownBy(() -> cluster.await(shards.propose(Lists.bytes("job/a"), new byte[1], ShardRun.SHORT)))
                 .hasCauseInstanceOf(FlotillaException.class);
@@ -307,11 +308,5 @@ class EntityFaultsTest extends ShardFaults {
 
     private String warnings() {
         return cluster.await(cluster.on("h1").status(TIMEOUT)).warnings().toString();
-    }
-
-    private String problems() {
-        return cluster.up().stream()
-                .flatMap(id -> cluster.service(id).health.problems().stream())
-                .collect(Collectors.joining("\n"));
     }
 }

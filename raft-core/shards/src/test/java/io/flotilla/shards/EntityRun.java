@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.entities.Command;
 import io.flotilla.entities.Entities;
@@ -349,7 +350,7 @@ final class EntityRun extends ShardFaults {
         stage.runFor(random.nextInt(3_000));
         if (fault.equals("full disk")) {
             stage.disk(host).setFull(false);
-            assertThat(stage.runUntil(() -> !host(host).status().contains("log store is full"), TIMEOUT.toMillis()))
+            assertThat(stage.runUntil(() -> !host(host).health().has(ProblemKind.LOG_STORE_FULL), TIMEOUT.toMillis()))
                     .as("a host notices free space")
                     .isTrue();
         } else if (fault.equals("stall")) {

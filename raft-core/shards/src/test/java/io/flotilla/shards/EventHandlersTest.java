@@ -90,7 +90,7 @@ class EventHandlersTest extends ShardFaults {
         assertThat(repliesOf(bills, "other")).hasSize(1);
         assertThat(repliesOf(bills, "waits0")).isEmpty();
         assertThat(warnings()).contains("the events of 12 keys wait", "no handler for the event bill/Mail");
-        assertThat(problems()).isEmpty();
+        assertThat(cluster.problems()).isEmpty();
         assertThat(givenUp).isEmpty();
 
         deploy(charging().ignore(Bill.Mail.class));
@@ -154,7 +154,7 @@ class EventHandlersTest extends ShardFaults {
         cluster.stage.runFor(60_000);
         assertThat(charges).isEqualTo(1);
         assertThat(warnings()).contains("the handler of bill/Charge has returned a reply that cannot be stored");
-        assertThat(problems()).isEmpty();
+        assertThat(cluster.problems()).isEmpty();
 
         cluster.await(host(leader()).drain(TIMEOUT));
         cluster.stage.runFor(30_000);
@@ -293,11 +293,5 @@ class EventHandlersTest extends ShardFaults {
 
     private String warnings() {
         return cluster.await(cluster.on("h1").status(TIMEOUT)).warnings().toString();
-    }
-
-    private String problems() {
-        return HOSTS.stream()
-                .flatMap(id -> cluster.service(id).health.problems().stream())
-                .collect(Collectors.joining());
     }
 }

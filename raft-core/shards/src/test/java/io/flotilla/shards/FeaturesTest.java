@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.ClientAccess;
 import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.shards.Scripts.Script;
 import io.flotilla.shards.format.FindQuery;
@@ -102,7 +103,7 @@ class FeaturesTest {
         }
 
         assertThat(calls[0]).isBetween(5, 12);
-        assertThat(problems()).isEmpty();
+        assertThat(cluster.problems()).isEmpty();
         assertThat(cluster.awaitSettled().warnings().toString())
                 .contains("the events of 1 key wait", "ArithmeticException")
                 .doesNotContain("secret");
@@ -199,12 +200,12 @@ class FeaturesTest {
     void missingSinkIsAProblemOnlyOnceThereAreEvents() {
         cluster.sink = null;
         cluster.bootstrap().stage.runFor(15_000);
-        assertThat(problems()).isEmpty();
+        assertThat(cluster.problems()).isEmpty();
 
         run("k", "emit e");
         cluster.stage.runFor(15_000);
 
-        assertThat(problems()).contains("has no sink");
+        assertThat(cluster.problems(ProblemKind.EVENTS_WAIT).toString()).contains("has no sink");
     }
 
     @Test
@@ -369,14 +370,6 @@ class FeaturesTest {
         return cluster.awaitSettled().groups().stream()
                 .map(group -> Objects.requireNonNull(group.hidden()))
                 .toList();
-    }
-
-    private String problems() {
-        return String.join(
-                "\n",
-                HOSTS.stream()
-                        .flatMap(id -> cluster.service(id).health.problems().stream())
-                        .toList());
     }
 
     private long asleep() {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
+import io.flotilla.ProblemKind;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.rocksdb.WriteView;
@@ -220,9 +221,9 @@ final class FullDiskEpisode {
 
     private void requireNoFailure() {
         for (String id : cluster.up()) {
-            assertThat(cluster.stage.host(id).health().problems())
+            assertThat(cluster.stage.host(id).health().problemsOf(ProblemKind.QUARANTINED))
                     .as("a full disk stops no replica")
-                    .noneMatch(line -> line.contains("quarantined"));
+                    .isEmpty();
         }
     }
 

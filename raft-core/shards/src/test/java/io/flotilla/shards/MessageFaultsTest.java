@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.shards.Scripts.Script;
@@ -55,7 +56,7 @@ class MessageFaultsTest extends ScriptedCluster {
         cluster.stage.runFor(200);
         assertThat(read(near.get(1))).isEqualTo("x");
         cluster.stage.runFor(70_000);
-        assertThat(problems()).contains("some of its messages wait");
+        assertThat(cluster.problems(ProblemKind.MESSAGES_WAIT)).isNotEmpty();
         assertThat(status().warnings().toString()).contains("a message has waited for");
         assertThat(backlog())
                 .hasSize(100)
@@ -69,7 +70,7 @@ class MessageFaultsTest extends ScriptedCluster {
                         .mapToObj(i -> ("" + i % 10).repeat(100))
                         .collect(Collectors.joining()));
         assertThat(total(hidden -> hidden.messages() + hidden.messageIds())).isZero();
-        assertThat(problems()).isEmpty();
+        assertThat(cluster.problems()).isEmpty();
     }
 
     @Test
@@ -143,7 +144,7 @@ class MessageFaultsTest extends ScriptedCluster {
         run(senders.get(1), "send " + to + " put_c");
         cluster.stage.runFor(15_000);
         assertThat(read(to)).isEqualTo("c");
-        assertThat(problems()).contains("require-version 3");
+        assertThat(cluster.problems(ProblemKind.MESSAGES_WAIT).toString()).contains("require-version 3");
 
         cluster.await(host("h1").groups().requireVersion(FIRST + 1, 3, TIMEOUT));
         cluster.stage.runFor(3_000);

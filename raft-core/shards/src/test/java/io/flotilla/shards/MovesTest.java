@@ -5,6 +5,7 @@ import static io.flotilla.shards.ShardStage.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.ProblemKind;
 import io.flotilla.StateInfo;
 import io.flotilla.shards.format.Opcode;
 import io.flotilla.shards.format.Ranges;
@@ -125,10 +126,10 @@ class MovesTest {
                 .endsWith('"' + movingKey() + '"');
         assertThat(cluster.await(Shards.of(cluster.client("web"), cluster.scheduler)
                                 .status(TIMEOUT))
-                        .problems())
+                        .problemsOf(ProblemKind.KEYS_TOO_LARGE))
                 .singleElement()
                 .asString()
-                .endsWith("resize again");
+                .doesNotContain(movingKey());
     }
 
     @Test

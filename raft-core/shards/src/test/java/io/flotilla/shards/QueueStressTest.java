@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaRole;
 import io.flotilla.shards.format.ShardItem;
 import io.flotilla.shards.operator.ShardInspector;
@@ -50,7 +51,7 @@ class QueueStressTest extends ScriptedCluster {
             cluster.stage.runFor(300);
             assertThat(events).hasSize(Workload.KEYS.size() + i + 1);
         }
-        assertThat(problems()).isEmpty();
+        assertThat(cluster.problems()).isEmpty();
         assertThat(status().warnings().toString())
                 .contains("the events of 2 keys wait")
                 .doesNotContain("the reason");
@@ -118,7 +119,7 @@ class QueueStressTest extends ScriptedCluster {
             calls[0] = 0;
             cluster.stage.runFor(60_000);
             assertThat(calls[0]).isLessThan(130);
-            assertThat(problems()).contains("events are not delivered");
+            assertThat(cluster.problems(ProblemKind.EVENTS_WAIT)).isNotEmpty();
         }
     }
 
@@ -202,7 +203,7 @@ class QueueStressTest extends ScriptedCluster {
         run("k", "emit e;".repeat(900));
         for (int second = 0; second < 200; second++) {
             cluster.stage.runFor(1_000);
-            assertThat(problems()).isEmpty();
+            assertThat(cluster.problems()).isEmpty();
         }
         assertThat(events).hasSize(900);
     }

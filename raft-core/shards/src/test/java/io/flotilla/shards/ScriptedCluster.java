@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.ToLongFunction;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 
 /** Simulated hosts with two groups of {@link Scripts}, and a sink that records what it gets. */
@@ -77,12 +76,6 @@ abstract class ScriptedCluster extends ShardFaults {
         return cluster.await(inspector().backlog(null, 100, ShardRun.SHORT)).items().stream()
                 .map(ShardInspector.Found::item)
                 .toList();
-    }
-
-    final String problems() {
-        return cluster.up().stream()
-                .flatMap(id -> cluster.service(id).health.problems().stream())
-                .collect(Collectors.joining("\n"));
     }
 
     final List<String> payloads() {

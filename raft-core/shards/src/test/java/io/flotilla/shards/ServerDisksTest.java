@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
+import io.flotilla.ProblemKind;
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.rocksdb.RocksDbStores;
 import io.flotilla.rocksdb.WriteView;
@@ -113,7 +114,8 @@ class ServerDisksTest {
                 assertThatThrownBy(() -> admin.backup(disk.path().resolve("backup"), TIMEOUT, line -> {}))
                         .hasMessageContaining("must stay free");
                 shards.startResize(2, TIMEOUT).join();
-                assertThat(shards.status(TIMEOUT).join().problems()).noneMatch(line -> line.contains("backup"));
+                assertThat(shards.status(TIMEOUT).join().problemsOf(ProblemKind.MOVES_SUSPENDED))
+                        .isEmpty();
                 admin.backup(backup, TIMEOUT, line -> {});
             });
             ServerSettings next = settings("new", disk.path());
@@ -244,9 +246,11 @@ class ServerDisksTest {
                 shards.startResize(2, TIMEOUT).join();
                 assertThatThrownBy(() -> admin.backup(backup, TIMEOUT, line -> {}))
                         .hasMessageContaining("another backup is writing");
-                assertThat(shards.status(TIMEOUT).join().problems()).anyMatch(line -> line.contains("backup"));
+                assertThat(shards.status(TIMEOUT).join().problemsOf(ProblemKind.MOVES_SUSPENDED))
+                        .isNotEmpty();
                 service.finishBackup(first, TIMEOUT).join();
-                assertThat(shards.status(TIMEOUT).join().problems()).noneMatch(line -> line.contains("backup"));
+                assertThat(shards.status(TIMEOUT).join().problemsOf(ProblemKind.MOVES_SUSPENDED))
+                        .isEmpty();
             });
         }
     }

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.ProblemKind;
 import io.flotilla.rocksdb.WriteView;
 import io.flotilla.shards.client.ShardCalls;
 import io.flotilla.shards.client.StatusReader;
@@ -94,8 +95,8 @@ class ShardFaultsTest extends ShardFaults {
         cluster.stage.runFor(10_000);
 
         for (String id : HOSTS) {
-            assertThat(cluster.await(cluster.on(id).status(TIMEOUT)).problems())
-                    .anyMatch(line -> line.startsWith("the map's leader waits"));
+            assertThat(cluster.await(cluster.on(id).status(TIMEOUT)))
+                    .matches(status -> status.has(ProblemKind.SHARD_WORK_WAITS, Shards.MAP_GROUP));
         }
     }
 

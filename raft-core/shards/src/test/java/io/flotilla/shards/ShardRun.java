@@ -9,6 +9,7 @@ import io.flotilla.GroupCaller;
 import io.flotilla.GroupInfo;
 import io.flotilla.GroupState;
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.rocksdb.ReadView;
@@ -263,7 +264,7 @@ final class ShardRun {
         stage.runFor(random.nextInt(1_000));
         stage.disk(full).setFull(false);
         NodeHost freed = stage.host(full);
-        assertThat(stage.runUntil(() -> !freed.status().contains("log store is full"), TIMEOUT.toMillis()))
+        assertThat(stage.runUntil(() -> !freed.health().has(ProblemKind.LOG_STORE_FULL), TIMEOUT.toMillis()))
                 .as("a host notices free space")
                 .isTrue();
         checkAllKeys("state on low disks");
@@ -324,7 +325,8 @@ final class ShardRun {
 
     private boolean reportsSink() {
         return HOSTS.stream()
-                .anyMatch(id -> cluster.service(id).health.problems().toString().contains("events are not delivered"));
+                .anyMatch(id -> cluster.service(id).health.problems().stream()
+                        .anyMatch(problem -> problem.kind() == ProblemKind.EVENTS_WAIT));
     }
 
     private void checkAllKeys(String what) {

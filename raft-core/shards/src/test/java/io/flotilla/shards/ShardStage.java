@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.ClientAccess;
 import io.flotilla.ClusterClient;
 import io.flotilla.NodeHost;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.fleet.Rig;
@@ -299,5 +301,20 @@ final class ShardStage extends Rig {
                 });
             }
         };
+    }
+
+    /** The problems of the shards on all running hosts. */
+    public List<Problem> problems() {
+        return up().stream()
+                .flatMap(id -> service(id).health.problems().stream())
+                .toList();
+    }
+
+    /** The texts of those of one kind. */
+    public List<String> problems(ProblemKind kind) {
+        return problems().stream()
+                .filter(problem -> problem.kind() == kind)
+                .map(Problem::text)
+                .toList();
     }
 }

@@ -10,6 +10,8 @@ import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.shards.format.BackupHolds;
 import io.flotilla.shards.format.Envelope;
@@ -164,7 +166,7 @@ class ShardsTest {
         ShardStatus status = cluster.await(shards.resize(1, TIMEOUT));
 
         assertThat(status.leftBehind()).containsExactly(RowKeys.hash(bytes(moving.get(1))));
-        assertThat(status.problems()).singleElement().asString().contains("too large");
+        assertThat(status.problemValues()).singleElement().returns(ProblemKind.KEYS_TOO_LARGE, Problem::kind);
         assertThat(keysOf(status.groups().get(1))).containsExactly(moving.get(1));
         assertThat(cluster.read(shards, moving.get(0))).isEqualTo("1," + large);
         assertThat(cluster.read(shards, moving.get(1))).isEqualTo("1," + oversized);
@@ -184,8 +186,8 @@ class ShardsTest {
                         FlotillaException.DeadlineExceeded.class,
                         e -> assertThat(e.outcome()).isEqualTo(Outcome.APPLIED));
         moving.forEach(key -> write(shards, key, "1,"));
-        assertThat(cluster.await(shards.status(TIMEOUT)).problems())
-                .anyMatch(line -> line.startsWith("group " + FIRST + ": it does not answer"));
+        assertThat(cluster.await(shards.status(TIMEOUT)))
+                .matches(found -> found.has(ProblemKind.SHARD_UNAVAILABLE, FIRST));
 
         assertThat(cluster.await(shards.resize(2, TIMEOUT)).remaining()).isZero();
         assertThatThrownBy(() -> cluster.await(replaced)).hasMessageContaining("has replaced");

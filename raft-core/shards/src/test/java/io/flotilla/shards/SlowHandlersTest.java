@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.LeaderInfo;
+import io.flotilla.ProblemKind;
 import io.flotilla.entities.Command;
 import io.flotilla.entities.Context;
 import io.flotilla.entities.Entities;
@@ -24,7 +25,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -183,13 +183,12 @@ class SlowHandlersTest extends ShardFaults {
                     .hasCauseInstanceOf(FlotillaException.CallFailed.class)
                     .hasMessageContaining("\"job/bad\" has run for");
         }
-        assertThat(problems())
-                .contains("a command has run for", "hold 1 of 256 threads")
-                .doesNotContain("job/bad");
+        assertThat(cluster.problems(ProblemKind.HANDLER_HUNG)).isNotEmpty();
+        assertThat(cluster.problems().toString()).contains("1 of 256").doesNotContain("job/bad");
         assertThat(runs).containsExactly("bad");
 
         cluster.stage.runFor(10_000);
-        assertThat(problems()).isEmpty();
+        assertThat(cluster.problems()).isEmpty();
         assertThat(cluster.await(jobs.call("bad", new Job.Count(0)))).isOne();
     }
 
@@ -287,7 +286,8 @@ class SlowHandlersTest extends ShardFaults {
         assertThat(cluster.await(jobs.call("bad", new Job.Count(0)))).isEqualTo(2);
         assertThat(runs).containsExactly("bad");
         assertThat(repeated).allMatch(CompletableFuture::isCompletedExceptionally);
-        assertThat(problems()).contains("a query has run for").doesNotContain("job/bad");
+        assertThat(cluster.problems(ProblemKind.HANDLER_HUNG)).isNotEmpty();
+        assertThat(cluster.problems().toString()).contains("query").doesNotContain("job/bad");
         assertThatThrownBy(() -> cluster.await(jobs.search("all", Job.Get.class).run(new Job.Get(0))))
                 .hasMessageContaining("has run for");
 
@@ -302,7 +302,7 @@ class SlowHandlersTest extends ShardFaults {
             cluster.await(jobs.call("k" + i, new Job.Plan(1, 3_600_000)));
         }
         cluster.stage.runFor(15_000);
-        assertThat(problems()).contains("hold 192 of 256 threads");
+        assertThat(cluster.problems(ProblemKind.SLOW_CALLS).toString()).contains("192 of 256");
         runs.clear();
 
         CompletableFuture<Integer> again = jobs.call("again", new Job.Count(100));
@@ -394,11 +394,5 @@ class SlowHandlersTest extends ShardFaults {
             assertThat(command).isCompleted();
             assertThat(query).isCompleted();
         }
-    }
-
-    private String problems() {
-        return cluster.up().stream()
-                .flatMap(id -> cluster.service(id).health.problems().stream())
-                .collect(Collectors.joining("\n"));
     }
 }

@@ -6,6 +6,7 @@ import static io.flotilla.shards.ShardStage.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.placement.Placement;
 import io.flotilla.shards.format.Survivors;
@@ -93,6 +94,6 @@ class SurvivorsTest extends ShardFaults {
     private void assertWaitsForNames() {
         ShardStatus status = cluster.await(cluster.on("h1").status(TIMEOUT));
         assertThat(status.settled()).isFalse();
-        assertThat(status.problems()).anyMatch(line -> line.contains("--survivors"));
+        assertThat(status.problemsOf(ProblemKind.RECOVERY_PENDING)).isNotEmpty();
     }
 }

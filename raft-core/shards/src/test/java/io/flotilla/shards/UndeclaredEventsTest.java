@@ -2,6 +2,7 @@ package io.flotilla.shards;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.ProblemKind;
 import io.flotilla.entities.Command;
 import io.flotilla.entities.Context;
 import io.flotilla.entities.EmittedEvent;
@@ -89,7 +90,7 @@ class UndeclaredEventsTest extends ShardFaults {
         rollBackWith(20);
         cluster.stage.runFor(30_000);
 
-        assertThat(health(ShardHealth::problems)).isEmpty();
+        assertThat(cluster.problems()).isEmpty();
         assertThat(health(ShardHealth::warnings)).contains("the events of 20 keys wait", "flotilla events --skip");
     }
 
@@ -100,7 +101,7 @@ class UndeclaredEventsTest extends ShardFaults {
         cluster.await(cards.call("other", new Pay()));
         cluster.stage.runFor(30_000);
         assertThat(delivered).isEmpty();
-        assertThat(health(ShardHealth::problems)).contains("its events are not delivered", "does not declare");
+        assertThat(cluster.problems(ProblemKind.EVENTS_WAIT).toString()).contains("does not declare");
 
         cluster.machinesOf = id -> Entities.of(new Newer()).get();
         cluster.crash("h2");
@@ -108,7 +109,7 @@ class UndeclaredEventsTest extends ShardFaults {
         cluster.stage.runFor(30_000);
 
         assertThat(Set.copyOf(delivered)).hasSize(1 + keys);
-        assertThat(health(ShardHealth::problems)).isEmpty();
+        assertThat(cluster.problems()).isEmpty();
     }
 
     /** Leaves one event of the newer build pending for each of so many keys. */

@@ -1,5 +1,7 @@
 package io.flotilla.engine.identity;
 
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -67,8 +69,10 @@ public final class RefusedHosts {
         refusals.entrySet().removeIf(each -> each.getValue().lastNs - beforeNs < 0 && !isNeeded.test(each.getKey()));
     }
 
-    /** One message for each refused host. */
-    public synchronized List<String> messages() {
-        return refusals.values().stream().map(Refusal::message).toList();
+    /** One problem for each refused host. */
+    public synchronized List<Problem> problems() {
+        return refusals.entrySet().stream()
+                .map(each -> Problem.ofHost(ProblemKind.PEER_REFUSED, each.getKey(), each.getValue().message))
+                .toList();
     }
 }

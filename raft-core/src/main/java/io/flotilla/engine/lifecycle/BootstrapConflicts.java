@@ -1,5 +1,6 @@
 package io.flotilla.engine.lifecycle;
 
+import io.flotilla.ProblemKind;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Outbound;
@@ -8,6 +9,7 @@ import io.flotilla.model.Membership;
 import io.flotilla.model.internal.Message;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.replica.Symptom;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -74,7 +76,7 @@ public final class BootstrapConflicts {
         } else if (isEmpty(running) && (other.hasCommands() || !isKnown)) {
             running.disable(message, null);
         } else {
-            running.overrideStatus(message);
+            running.overrideStatus(new Symptom(ProblemKind.CONFLICTING_GROUP, 0, fromHost, message));
         }
     }
 

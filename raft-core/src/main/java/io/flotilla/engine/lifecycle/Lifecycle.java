@@ -1,6 +1,7 @@
 package io.flotilla.engine.lifecycle;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.ProblemKind;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
@@ -34,6 +35,7 @@ import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ReplicaPhase;
 import io.flotilla.replica.ReplicaServices;
+import io.flotilla.replica.Symptom;
 import io.flotilla.report.GroupLog;
 import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.spi.LogSize;
@@ -241,6 +243,7 @@ public final class Lifecycle {
         // A check that has begun continues.
         handle.publishPhase(
                 isChecking(start) ? ReplicaPhase.CHECKING : ReplicaPhase.AWAITING_MEMBERS,
+                ProblemKind.AWAITING_MEMBERS,
                 "waiting: these initial members have not yet "
                         + (pins.hostsPinningFormerStore().isEmpty()
                                 ? "completed a handshake with this host: "
@@ -259,6 +262,7 @@ public final class Lifecycle {
             start.handle()
                     .publishPhase(
                             ReplicaPhase.CHECKING,
+                            ProblemKind.AWAITING_MEMBERS,
                             "waiting: asking the "
                                     + (start.waitFor().isEmpty() ? "configured peers" : "other initial members")
                                     + " about the group");
@@ -439,7 +443,7 @@ public final class Lifecycle {
             return;
         }
         Replica temporary = createReplica(handle, raft, null);
-        temporary.enterInstallingState(text, logSize);
+        temporary.enterInstallingState(new Symptom(ProblemKind.INSTALLING_SNAPSHOT, text), logSize);
         add(temporary);
     }
 
@@ -451,12 +455,12 @@ public final class Lifecycle {
         long groupId = start.groupId();
         Replica temporary = installs.finishInstall(groupId);
         if (temporary == null) {
-            start.handle().publishPhase(ReplicaPhase.FAILED, "its Raft node cannot start");
+            start.handle().publishPhase(ReplicaPhase.FAILED, ProblemKind.START_FAILED, "its Raft node cannot start");
             return;
         }
         if (temporary.failure() != null) {
             ReplicaHandle failed = temporary.handle();
-            start.handle().publishPhase(failed.status().phase(), failed.statusText());
+            start.handle().publishPhase(failed.status().phase(), failed.symptoms());
             groups.add(temporary);
             return;
         }

@@ -1,6 +1,7 @@
 package io.flotilla.engine.log;
 
 import io.flotilla.LogBudgetInfo;
+import io.flotilla.Problem;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.replica.AppliedLog.Unit;
@@ -125,8 +126,8 @@ public final class LogBudget {
                 budget(host, Unit.BYTES), host.total(Unit.BYTES), host.size(Reason.TRANSFER, Unit.BYTES));
     }
 
-    /** The lines for the host's health. */
-    public List<String> describeProblems() {
+    /** The problems for the host's health. */
+    public List<Problem> describeProblems() {
         return usage().problems.stream().distinct().toList();
     }
 }

@@ -1,5 +1,7 @@
 package io.flotilla.engine.log;
 
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Timers;
 import io.flotilla.replica.AppliedLog.Unit;
@@ -177,8 +179,11 @@ public final class LogReclaimer {
                 }
                 if (replica.offers().refusesEntries()) {
                     usage.problems.add(
-                            replica.key()
-                                    + " takes no more entries, because it cannot apply them and the log store is at its limit; its group may stop if another member fails. Fix its restore, upgrade this host, or rebuild it");
+                            problemOf(
+                                    ProblemKind.LOG_AT_LIMIT,
+                                    replica,
+                                    replica.key()
+                                            + " takes no more entries, because it cannot apply them and the log store is at its limit; its group may stop if another member fails. Fix its restore, upgrade this host, or rebuild it"));
                 }
                 continue;
             }
@@ -197,14 +202,23 @@ public final class LogReclaimer {
             withinBudgetNs = measuredNs; // a worker without replicas runs no housekeeping
         } else if (longestWaiting != null && measuredNs - withinBudgetNs >= REPORT_NS) {
             usage.problems.add(
-                    "the log exceeds its budget, and that of " + longestWaiting.key()
-                            + " stays until its restore ends or the host is upgraded; fix the cause, or stop or rebuild that replica");
+                    problemOf(
+                            ProblemKind.LOG_OVER_BUDGET,
+                            longestWaiting,
+                            "the log exceeds its budget, and that of " + longestWaiting.key()
+                                    + " stays until its restore ends or the host is upgraded; fix the cause, or stop or rebuild that replica"));
         } else if (!logs.isEmpty() && measuredNs - withinBudgetNs >= REPORT_NS) {
             usage.problems.add(
-                    "the log exceeds its budget, because snapshots or syncs fail or are slower than the writes; check the state machines, or raise logBudgetBytes and maxBytesInMemory");
+                    Problem.of(
+                            ProblemKind.LOG_OVER_BUDGET,
+                            "the log exceeds its budget, because snapshots or syncs fail or are slower than the writes; check the state machines, or raise logBudgetBytes and maxBytesInMemory"));
         }
-        Set<String> known = new TreeSet<>(published.problems);
-        usage.problems.stream().filter(line -> !known.contains(line)).forEach(line -> LOG.warn("{}", line));
+        Set<String> known =
+                new TreeSet<>(published.problems.stream().map(Problem::text).toList());
+        usage.problems.stream()
+                .map(Problem::text)
+                .filter(line -> !known.contains(line))
+                .forEach(line -> LOG.warn("{}", line));
         published = usage;
         budget.publish(worker, usage);
         if (!waitingLogs.isEmpty()) {
@@ -223,10 +237,17 @@ public final class LogReclaimer {
             usage.addWaiting(retained.unmatchedSize());
             if (retained.unmatchedSize().bytes() > budget.target(host, Unit.BYTES)) {
                 usage.problems.add(
-                        replica.key()
-                                + " keeps its log above the budget, because it is damaged and a member is behind; bring that member back, or remove it");
+                        problemOf(
+                                ProblemKind.LOG_OVER_BUDGET,
+                                replica,
+                                replica.key()
+                                        + " keeps its log above the budget, because it is damaged and a member is behind; bring that member back, or remove it"));
             }
         }
+    }
+
+    private static Problem problemOf(ProblemKind kind, Replica replica, String text) {
+        return Problem.ofReplica(kind, replica.groupId(), replica.key().replicaId(), text);
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.flotilla.engine.log;
 
+import io.flotilla.Problem;
 import io.flotilla.replica.AppliedLog.Unit;
 import io.flotilla.replica.RetainedLog.Parts;
 import io.flotilla.replica.RetainedLog.Reason;
@@ -23,7 +24,7 @@ final class LogUsage {
     long stateBytes;
 
     int replicas;
-    final List<String> problems = new ArrayList<>(0);
+    final List<Problem> problems = new ArrayList<>(0);
 
     void add(Parts log) {
         add(log, 1);

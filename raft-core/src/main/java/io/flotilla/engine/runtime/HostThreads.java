@@ -2,6 +2,8 @@ package io.flotilla.engine.runtime;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.SnapshotLimits;
 import io.flotilla.replica.Completions;
@@ -114,14 +116,14 @@ public final class HostThreads {
     }
 
     /** Describes each task that hangs, and each save or restore without progress for {@code stalledNs}. */
-    public List<String> describeStuckTasks(long stalledNs) {
-        List<String> text = new ArrayList<>();
+    public List<Problem> describeStuckTasks(long stalledNs) {
+        List<Problem> problems = new ArrayList<>();
         for (TaskPool pool : pools) {
-            text.addAll(pool.describeStuckTasks());
-            text.addAll(pool.describeSlowGroups());
-            text.addAll(pool.describeStalledTasks(stalledNs));
+            problems.addAll(pool.describeStuckTasks());
+            problems.addAll(pool.describeSlowGroups());
+            problems.addAll(pool.describeStalledTasks(stalledNs));
         }
-        return text;
+        return problems;
     }
 
     /**
@@ -153,11 +155,13 @@ public final class HostThreads {
     }
 
     /** Describes each agent from {@link #startAgent} that has died. The replicas continue without it. */
-    public List<String> describeDeadAgents() {
+    public List<Problem> describeDeadAgents() {
         return agentFailures.entrySet().stream()
                 .filter(agent -> agent.getValue().get() != null)
-                .map(dead -> "the " + dead.getKey() + " thread died ("
-                        + dead.getValue().get() + "); restart this host")
+                .map(dead -> Problem.of(
+                        ProblemKind.THREAD_DIED,
+                        "the " + dead.getKey() + " thread died ("
+                                + dead.getValue().get() + "); restart this host"))
                 .toList();
     }
 

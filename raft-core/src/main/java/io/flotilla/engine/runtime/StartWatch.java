@@ -1,5 +1,7 @@
 package io.flotilla.engine.runtime;
 
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.snapshot.SnapshotMeter;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,19 +35,22 @@ public final class StartWatch {
     }
 
     /** Describes each start that has made no progress for {@code stalledNs}. */
-    public synchronized List<String> describeStalledStarts(long stalledNs) {
-        List<String> text = new ArrayList<>(0);
+    public synchronized List<Problem> describeStalledStarts(long stalledNs) {
+        List<Problem> problems = new ArrayList<>(0);
         byGroup.forEach((groupId, pace) -> {
             if (pace.stalledNs() >= stalledNs) {
                 boolean isRestoring = pace.meter.bytes() > 0 || pace.meter.isInStorage();
-                text.add("group " + groupId
-                        + (isRestoring
-                                ? " has made no progress in restoring a snapshot at its start for "
-                                : " has been opening for ")
-                        + pace.stalledNs() / 1_000_000 + " ms; it waits for "
-                        + (pace.meter.isInStorage() ? "the snapshot storage" : "the state machine"));
+                problems.add(Problem.ofGroup(
+                        ProblemKind.NO_PROGRESS,
+                        groupId,
+                        "group " + groupId
+                                + (isRestoring
+                                        ? " has made no progress in restoring a snapshot at its start for "
+                                        : " has been opening for ")
+                                + pace.stalledNs() / 1_000_000 + " ms; it waits for "
+                                + (pace.meter.isInStorage() ? "the snapshot storage" : "the state machine")));
             }
         });
-        return text;
+        return problems;
     }
 }

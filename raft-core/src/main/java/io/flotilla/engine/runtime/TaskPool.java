@@ -1,6 +1,8 @@
 package io.flotilla.engine.runtime;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.config.Limits;
 import io.flotilla.replica.GroupWork;
 import io.flotilla.replica.LookupTask;
@@ -347,8 +349,8 @@ public final class TaskPool {
      * Describes each save or restore that has made no progress for {@code stalledNs}, but is not stuck yet. Thread
      * safe.
      */
-    public synchronized List<String> describeStalledTasks(long stalledNs) {
-        List<String> text = new ArrayList<>(0);
+    public synchronized List<Problem> describeStalledTasks(long stalledNs) {
+        List<Problem> problems = new ArrayList<>(0);
         for (ApplyWorker worker : workers) {
             SnapshotPace pace = worker.pace;
             if (worker.current instanceof GroupWork work
@@ -356,13 +358,24 @@ public final class TaskPool {
                     && pace != null
                     && pace.meter == work.meter()
                     && pace.stalledNs() >= stalledNs) {
-                text.add(work.handle().key() + " has made no progress in " + taskName + " for "
-                        + pace.stalledNs() / 1_000_000 + " ms; it waits for "
-                        + (pace.meter.isInStorage() ? "the snapshot storage" : "the state machine") + " (thread "
-                        + worker.roleName() + ")");
+                problems.add(problemOf(
+                        ProblemKind.NO_PROGRESS,
+                        work,
+                        work.handle().key() + " has made no progress in " + taskName + " for "
+                                + pace.stalledNs() / 1_000_000 + " ms; it waits for "
+                                + (pace.meter.isInStorage() ? "the snapshot storage" : "the state machine")
+                                + " (thread "
+                                + worker.roleName() + ")"));
             }
         }
-        return text;
+        return problems;
+    }
+
+    private static Problem problemOf(ProblemKind kind, Runnable task, String text) {
+        return task instanceof GroupWork work
+                ? Problem.ofReplica(
+                        kind, work.handle().key().groupId(), work.handle().key().replicaId(), text)
+                : Problem.of(kind, text);
     }
 
     /** The replica of each running task that has one. Requires this pool's lock. */
@@ -381,12 +394,14 @@ public final class TaskPool {
     }
 
     /** Names the groups whose slow tasks keep those of other slow groups waiting. Thread safe. */
-    synchronized List<String> describeSlowGroups() {
+    synchronized List<Problem> describeSlowGroups() {
         List<Long> groups = slow.fillingGroups(runningReplicas(any -> true));
         return groups.isEmpty()
                 ? List.of()
-                : List.of("slow calls of groups " + groups + " hold at least " + slow.maxThreads + " " + role
-                        + " threads, so further calls of slow groups may wait; shorten those calls");
+                : List.of(Problem.of(
+                        ProblemKind.SLOW_CALLS,
+                        "slow calls of groups " + groups + " hold at least " + slow.maxThreads + " " + role
+                                + " threads, so further calls of slow groups may wait; shorten those calls"));
     }
 
     /** The number of queued tasks. Thread safe. */
@@ -395,15 +410,10 @@ public final class TaskPool {
     }
 
     /** Describes each stuck task. Thread safe. */
-    public List<String> describeStuckTasks() {
-        List<String> text = new ArrayList<>(0);
-        for (ApplyWorker worker : workers) {
-            String stuck = worker.stuck;
-            if (stuck != null) {
-                text.add(stuck);
-            }
-        }
-        return text;
+    public List<Problem> describeStuckTasks() {
+        return Stream.of(workers)
+                .flatMap(worker -> Stream.ofNullable(worker.stuck))
+                .toList();
     }
 
     /** Wakes an idle worker. If there is none, the busy ones check the queue before they park. */
@@ -472,7 +482,7 @@ public final class TaskPool {
         /** The running task. */
         private volatile @Nullable Runnable current;
         /** Describes the running task if it is stuck. */
-        private volatile @Nullable String stuck;
+        private volatile @Nullable Problem stuck;
         /** Whether that task keeps its owner from other work. Guarded by the pool's lock. */
         private boolean stopsItsOwner;
         /** Whether a replacement thread was started. If so, this thread exits when its task returns. */
@@ -698,7 +708,7 @@ public final class TaskPool {
                     : taskName;
             String text = (stopsItsOwner ? "STUCK: " : "") + whose + " has not returned for "
                     + (nowNs - seenNs) / 1_000_000 + " ms (thread " + roleName() + ")";
-            stuck = text;
+            stuck = problemOf(stopsItsOwner ? ProblemKind.STUCK : ProblemKind.SLOW_CALLS, now, text);
             if (stopsItsOwner && now instanceof GroupWork work) {
                 work.handle().publishStuck(text);
             }
@@ -720,7 +730,7 @@ public final class TaskPool {
         private void publishReturn(Runnable work) {
             synchronized (TaskPool.this) {
                 if (stuck != null) {
-                    LOG.info("the stuck call has returned: {}", stuck);
+                    LOG.info("the stuck call has returned: {}", stuck.text());
                     stuck = null;
                     if (stopsItsOwner && work instanceof GroupWork ofGroup) {
                         ofGroup.handle().publishStuck(null);

@@ -2,6 +2,7 @@ package io.flotilla.engine.snapshot;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.ProblemKind;
 import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
@@ -26,6 +27,7 @@ import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ReplicaPhase;
 import io.flotilla.replica.ReplicaServices;
+import io.flotilla.replica.Symptom;
 import io.flotilla.replica.WaitingLog;
 import io.flotilla.report.GroupLog;
 import io.flotilla.snapshot.SnapshotHeader;
@@ -146,7 +148,8 @@ public final class SnapshotInstaller {
         replica.handle().machine().stopSaving();
         replica.snapshots().supersede();
         if (replica.failure() == null) { // its last processing, in groups.remove, may have failed it
-            replica.handle().publishPhase(ReplicaPhase.INSTALLING, statusText(install.record));
+            replica.handle()
+                    .publishPhase(ReplicaPhase.INSTALLING, ProblemKind.INSTALLING_SNAPSHOT, statusText(install.record));
         }
         onWorkEnded();
     }
@@ -279,7 +282,9 @@ public final class SnapshotInstaller {
             Replica temporary = groups.find(order.handle().key().groupId());
             if (temporary != null) {
                 temporary.offers().setFailedRestore(failed);
-                temporary.overrideStatus(statusText(install.record) + "; retrying after a failure: " + order.reason());
+                temporary.overrideStatus(new Symptom(
+                        ProblemKind.RESTORE_FAILED,
+                        statusText(install.record) + "; retrying after a failure: " + order.reason()));
             }
         }
     }

@@ -3,6 +3,7 @@ package io.flotilla.host.assembly;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.HostInfo;
+import io.flotilla.Problem;
 import io.flotilla.ReplicaResolver;
 import io.flotilla.config.LeaderBalancing;
 import io.flotilla.config.Limits;
@@ -82,6 +83,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the parts of a host in the order of their dependencies, and shuts them down. */
@@ -374,14 +376,16 @@ public final class HostAssembly {
         return placement == null ? null : placement.registry();
     }
 
-    private List<String> agentProblems() {
-        List<String> lines = new ArrayList<>(condition.problems());
-        lines.addAll(stateDisks.problems());
-        lines.addAll(lifecycle.cleanup.problems());
-        lines.addAll(copies.problems());
-        lines.addAll(recovery.rebuilds.postponed());
-        lines.addAll(placement == null ? List.of() : placement.problems());
-        return lines;
+    private List<Problem> agentProblems() {
+        return Stream.of(
+                        condition.problems(),
+                        stateDisks.problems(),
+                        lifecycle.cleanup.problems(),
+                        copies.problems(),
+                        recovery.rebuilds.postponed(),
+                        placement == null ? List.<Problem>of() : placement.problems())
+                .flatMap(List::stream)
+                .toList();
     }
 
     public int maxMessageBytes() {

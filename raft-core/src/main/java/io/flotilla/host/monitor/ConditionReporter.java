@@ -1,5 +1,7 @@
 package io.flotilla.host.monitor;
 
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.flow.PeerLink;
@@ -44,7 +46,7 @@ public final class ConditionReporter implements EngineAgent {
     private final Slowness slowness = new Slowness();
     private final LinkReporter linkReporter;
     private final AtomicBoolean probing = new AtomicBoolean();
-    private volatile List<String> problems = List.of();
+    private volatile List<Problem> problems = List.of();
     private long dueNs;
     private long flushNs;
     private int idlePeriods = TRAILING_PERIODS;
@@ -68,8 +70,8 @@ public final class ConditionReporter implements EngineAgent {
         return dueNs;
     }
 
-    /** One line for health if this host is slow. Thread safe. */
-    public List<String> problems() {
+    /** One problem if this host is slow. Thread safe. */
+    public List<Problem> problems() {
         return problems;
     }
 
@@ -123,9 +125,12 @@ public final class ConditionReporter implements EngineAgent {
         if (!slowness.isSlow()) {
             problems = List.of();
         } else if (problems.isEmpty()) {
-            problems = List.of("this host is slow: its commits took about " + estimate.ownNs / MS
-                    + " ms, and those of its peers " + estimate.peersNs / MS + " ms; check its disk (" + flushNs / MS
-                    + " ms per flush) and its distance from them");
+            problems = List.of(Problem.of(
+                    ProblemKind.HOST_SLOW,
+                    "this host is slow: its commits took about " + estimate.ownNs / MS
+                            + " ms, and those of its peers " + estimate.peersNs / MS + " ms; check its disk ("
+                            + flushNs / MS
+                            + " ms per flush) and its distance from them"));
         }
         if (slowness.isSuspect() && flushNs > estimate.peersNs && probing.compareAndSet(false, true)) {
             engine.probeStore(() -> probing.set(false));

@@ -1,6 +1,8 @@
 package io.flotilla.host.monitor;
 
 import io.flotilla.HostHealth;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.HostNetwork;
 import io.flotilla.engine.flow.Timings;
@@ -10,11 +12,13 @@ import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.host.replicas.ReplicaLifecycle;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
+import io.flotilla.model.ReplicaKey;
 import io.flotilla.replica.Divergence;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ReplicaStatus;
 import io.flotilla.replica.ServingState;
-import io.flotilla.report.ProblemLines;
+import io.flotilla.replica.Symptom;
+import io.flotilla.report.ProblemSummary;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -24,8 +28,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** Computes a host's health and status messages. Thread safe. */
 public record HostStatus(
@@ -33,10 +35,8 @@ public record HostStatus(
         ReplicaLifecycle lifecycle,
         LocalReplicas replicas,
         Copies copies,
-        Supplier<List<String>> awaitedReplicas,
-        Supplier<List<String>> agentProblems) {
-    /** How a leader's status begins the problem of one member. */
-    private static final Pattern MEMBER = Pattern.compile("(?:^|; )replica ([0-9]{1,18}) ");
+        Supplier<List<Problem>> awaitedReplicas,
+        Supplier<List<Problem>> agentProblems) {
 
     /** A log store commit that takes longer than this is reported as a problem. */
     public static final long SLOW_COMMIT_MS = 2_000;
@@ -44,7 +44,7 @@ public record HostStatus(
     @SuppressWarnings("TimeUnitConversionChecker") // the constant is a whole number of the larger unit
     public HostHealth health() {
         boolean live = !lifecycle.isClosed() && engine.health().failure() == null;
-        List<String> missing = missingReplicas(); // first, so that a replica that starts now is in one of the lists
+        List<Problem> missing = missingReplicas(); // first, so that a replica that starts now is in one of the lists
         List<Long> unready = replicas.all().stream()
                 .filter(handle -> !isReady(handle))
                 .map(handle -> handle.config().groupId())
@@ -55,25 +55,31 @@ public record HostStatus(
                 && lifecycle.failures().openFailures().isEmpty()
                 && lifecycle.slots.describePendingJoins(copies::isPlaced).isEmpty()
                 && missing.isEmpty();
+        List<Problem> problems = problems(missing, unready);
         return new HostHealth(
                 live,
                 ready && unready.isEmpty(),
-                ProblemLines.summarize(problems(missing, unready)),
+                ProblemSummary.lines(problems),
                 Objects.requireNonNullElse(engine.health().fatalFailure(), ""),
                 unready,
-                ProblemLines.summarize(missing),
-                ready);
+                ProblemSummary.lines(missing),
+                ready,
+                problems);
     }
 
-    private List<String> missingReplicas() {
-        List<String> lines = new ArrayList<>(awaitedReplicas.get());
+    private List<Problem> missingReplicas() {
+        List<Problem> problems = new ArrayList<>(awaitedReplicas.get());
         List<ReplicaCatalog.Entry> unstarted = lifecycle.slots.unstarted();
         if (!unstarted.isEmpty()) {
-            lines.add(unstarted.size() + " recorded replicas have not started yet, such as "
-                    + unstarted.get(0).key()
-                    + "; Groups.startAll starts them, or leaves them stopped if it gets no factory");
+            ReplicaKey first = unstarted.getFirst().key();
+            problems.add(Problem.ofReplica(
+                    ProblemKind.STARTING,
+                    first.groupId(),
+                    first.replicaId(),
+                    unstarted.size() + " recorded replicas have not started yet, such as " + first
+                            + "; Groups.startAll starts them, or leaves them stopped if it gets no factory"));
         }
-        return lines;
+        return problems;
     }
 
     private boolean isReady(ReplicaHandle handle) {
@@ -140,84 +146,104 @@ public record HostStatus(
                 : String.join("\n", problems);
     }
 
-    private List<String> problems(List<String> missingReplicas, List<Long> unreadyGroups) {
-        Set<Long> unready = new TreeSet<>(unreadyGroups);
-        List<String> lines = new ArrayList<>();
-        if (lifecycle.isClosed()) {
-            lines.add("host " + engine.network().hostId() + " is closed");
-        }
-        String failure = engine.health().failure();
-        if (failure != null) {
-            lines.add("host is disabled: " + failure);
-        }
-        if (engine.health().isStoreFull()) {
-            lines.add("the disk of the log store is full: proposals are refused until there is space");
-        }
-        long commitMs = engine.health().pendingWriteAgeMs();
-        if (commitMs >= SLOW_COMMIT_MS) {
-            lines.add("the log store has not answered for " + commitMs + " ms: the disk is slow or stalled");
-        }
-        lines.addAll(lifecycle.slots.describePendingJoins(copies::isPlaced));
+    private List<Problem> problems(List<Problem> missingReplicas, List<Long> unreadyGroups) {
+        List<Problem> problems = ofHost();
+        problems.addAll(lifecycle.slots.describePendingJoins(copies::isPlaced));
         lifecycle
                 .failures()
                 .joinFailures()
-                .forEach((group, reason) -> lines.add("group " + group + " could not be joined: " + reason));
+                .forEach((group, reason) -> problems.add(Problem.ofGroup(
+                        ProblemKind.JOIN_FAILED, group, "group " + group + " could not be joined: " + reason)));
         lifecycle.failures().openFailures().forEach((group, reason) -> {
             if (replicas.get(group) == null) {
-                lines.add("group " + group + " could not be started: " + reason);
+                problems.add(Problem.ofGroup(
+                        ProblemKind.START_FAILED, group, "group " + group + " could not be started: " + reason));
             }
         });
-        lines.addAll(missingReplicas);
-        lines.addAll(agentProblems.get());
-        lines.addAll(engine.network().incarnations().refused().messages());
-        lines.addAll(engine.network().links().describeProblems());
-        lines.addAll(engine.logBudget().describeProblems());
-        lines.addAll(engine.describeStuckCalls());
-        lines.addAll(engine.threads().describeDeadAgents());
+        problems.addAll(missingReplicas);
+        problems.addAll(agentProblems.get());
+        problems.addAll(engine.network().incarnations().refused().problems());
+        problems.addAll(engine.network().links().describeProblems());
+        problems.addAll(engine.logBudget().describeProblems());
+        problems.addAll(engine.describeStuckCalls());
+        problems.addAll(engine.threads().describeDeadAgents());
         new TreeMap<>(engine.network().connections()).forEach((host, connection) -> {
             if (!connection.connected()) {
-                lines.add("host " + host + " is not connected: " + connection.lastProblem());
+                problems.add(Problem.ofHost(
+                        ProblemKind.PEER_DISCONNECTED,
+                        host,
+                        "host " + host + " is not connected: " + connection.lastProblem()));
             } else if (engine.network().links().hasNotAnswered(host)) {
-                lines.add("host " + host + " has accepted a connection, but sends nothing; "
-                        + engine.network().addresses().describeDialBack());
+                problems.add(Problem.ofHost(
+                        ProblemKind.PEER_SILENT,
+                        host,
+                        "host " + host + " has accepted a connection, but sends nothing; "
+                                + engine.network().addresses().describeDialBack()));
             }
         });
+        Set<Long> unready = new TreeSet<>(unreadyGroups);
         replicas.all().forEach(handle -> {
             if (!handle.status().isRoutine() && !handle.isStuck() && !handle.isRemoved()) {
-                lines.add("[" + handle.config().groupId() + ":"
-                        + handle.config().replicaId() + "] " + statusWithHosts(handle));
+                problems.addAll(handle.problems());
             } else if (handle.status().isReady() && isCatchingUp(handle)) {
-                lines.add(handle.key() + " is catching up after its start");
+                problems.add(ofReplica(ProblemKind.CATCHING_UP, handle, "is catching up after its start"));
             } else if (unready.contains(handle.config().groupId()) && !handle.isStuck()) {
-                lines.add(handle.key() + " is behind its group, and cannot serve yet");
+                problems.add(ofReplica(ProblemKind.CATCHING_UP, handle, "is behind its group, and cannot serve yet"));
             }
             if (!handle.isRemoved() && !handle.status().hasFailed()) {
-                describeState(handle, lines);
+                describeState(handle, problems);
             }
         });
-        return lines;
+        return problems;
     }
 
-    /** A summary drops the replicas' ids, so it needs the hosts to tell their problems apart. */
-    private static String statusWithHosts(ReplicaHandle handle) {
-        return MEMBER.matcher(handle.statusText()).replaceAll(found -> {
-            Member member = handle.membership().members().get(Long.valueOf(found.group(1)));
-            return member == null ? "$0" : "$0on host " + Matcher.quoteReplacement(member.hostId()) + " ";
-        });
+    private List<Problem> ofHost() {
+        List<Problem> problems = new ArrayList<>();
+        if (lifecycle.isClosed()) {
+            problems.add(Problem.of(
+                    ProblemKind.HOST_CLOSED, "host " + engine.network().hostId() + " is closed"));
+        }
+        String failure = engine.health().failure();
+        if (failure != null) {
+            problems.add(Problem.of(engine.health().failureKind(), "host is disabled: " + failure));
+        }
+        if (engine.health().isStoreFull()) {
+            problems.add(Problem.of(
+                    ProblemKind.LOG_STORE_FULL,
+                    "the disk of the log store is full: proposals are refused until there is space"));
+        }
+        long commitMs = engine.health().pendingWriteAgeMs();
+        if (commitMs >= SLOW_COMMIT_MS) {
+            problems.add(Problem.of(
+                    ProblemKind.LOG_STORE_STALLED,
+                    "the log store has not answered for " + commitMs + " ms: the disk is slow or stalled"));
+        }
+        return problems;
     }
 
-    private static void describeState(ReplicaHandle handle, List<String> lines) {
+    private static void describeState(ReplicaHandle handle, List<Problem> problems) {
         String damage = handle.machine().damage().reason();
-        String saveProblem = handle.saveProblem();
+        Symptom save = handle.saveProblem();
         if (damage != null) {
-            lines.add(handle.key() + " has a damaged state (" + damage
-                    + "); check the disk, and call Groups.rebuild on this host");
-        } else if (saveProblem != null) {
-            lines.add(handle.key() + " " + saveProblem);
+            problems.add(ofReplica(
+                    ProblemKind.DAMAGED,
+                    handle,
+                    "has a damaged state (" + damage + "); check the disk, and call Groups.rebuild on this host"));
+        } else if (save != null) {
+            problems.add(ofReplica(save.kind(), handle, save.detail()));
         }
         if (handle.isDivergent()) {
-            lines.add(Divergence.describe(handle.key()));
+            ReplicaKey key = handle.key();
+            problems.add(Problem.ofReplica(
+                    ProblemKind.REPLICAS_DIFFER, key.groupId(), key.replicaId(), Divergence.describe(key)));
         }
-        handle.machine().warnings().forEach(warning -> lines.add(handle.key() + " " + warning));
+        handle.machine()
+                .warnings()
+                .forEach(warning -> problems.add(ofReplica(ProblemKind.STORAGE_FAULT, handle, warning)));
+    }
+
+    private static Problem ofReplica(ProblemKind kind, ReplicaHandle handle, String detail) {
+        ReplicaKey key = handle.key();
+        return Problem.ofReplica(kind, key.groupId(), key.replicaId(), key + " " + detail);
     }
 }

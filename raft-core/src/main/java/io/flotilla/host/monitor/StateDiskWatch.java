@@ -1,5 +1,7 @@
 package io.flotilla.host.monitor;
 
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.StateInfo;
 import io.flotilla.codec.HostMessage.StateDisk;
 import io.flotilla.engine.Engine;
@@ -186,27 +188,30 @@ public final class StateDiskWatch implements EngineAgent {
                 .min(Comparator.comparingLong(usage -> usage.freeBytes() - usage.reserveBytes()));
     }
 
-    /** The lines for the host's health. */
-    public List<String> problems() {
-        List<String> lines = new ArrayList<>();
+    /** The problems for the host's health. */
+    public List<Problem> problems() {
+        List<Problem> problems = new ArrayList<>();
         for (Disk disk : disks) {
             if (disk.usage.isLow()) {
-                lines.add("the disk of " + disk.root + " is low on space: " + disk.usage.freeBytes()
-                        + " bytes are free, and its reserve is " + disk.usage.reserveBytes()
-                        + (isReserveOpen()
-                                ? "; commands may use the reserve for now, so delete data"
-                                : "; groups without a quorum on other disks may refuse commands")
-                        + "; free space or move groups away before writes fail");
+                problems.add(Problem.of(
+                        ProblemKind.STATE_DISK_LOW,
+                        "the disk of " + disk.root + " is low on space: " + disk.usage.freeBytes()
+                                + " bytes are free, and its reserve is " + disk.usage.reserveBytes()
+                                + (isReserveOpen()
+                                        ? "; commands may use the reserve for now, so delete data"
+                                        : "; groups without a quorum on other disks may refuse commands")
+                                + "; free space or move groups away before writes fail"));
             }
         }
         for (SharedStore store : directories.sharedStores()) {
             Optional.ofNullable(store.refusal()) // it names the damage too, and its step comes first
                     .or(() -> Optional.ofNullable(store.damage()))
-                    .ifPresent(lines::add);
-            lines.addAll(store.problems());
+                    .ifPresent(text -> problems.add(Problem.of(
+                            store.needsRestart() ? ProblemKind.STORE_NEEDS_RESTART : ProblemKind.STORE_DAMAGED, text)));
+            store.problems().forEach(text -> problems.add(Problem.of(ProblemKind.STORAGE_FAULT, text)));
         }
-        unowned.describe(lines);
-        return lines;
+        unowned.describe(text -> problems.add(Problem.of(ProblemKind.UNOWNED_DIRECTORY, text)));
+        return problems;
     }
 
     public StateInfo info() {

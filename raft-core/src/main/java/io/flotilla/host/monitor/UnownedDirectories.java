@@ -12,6 +12,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -93,15 +94,15 @@ final class UnownedDirectories {
         return found.values().stream().mapToLong(Size::bytes).sum();
     }
 
-    void describe(List<String> lines) {
+    void describe(Consumer<String> lines) {
         SortedMap<String, Size> all = found;
         all.entrySet().stream()
                 .limit(MAX_LINES)
-                .forEach(each -> lines.add("no replica of this host owns the directory " + each.getKey() + " ("
+                .forEach(each -> lines.accept("no replica of this host owns the directory " + each.getKey() + " ("
                         + each.getValue().bytes
                         + " bytes); check that the right disks are mounted, and delete it once it is not needed"));
         if (all.size() > MAX_LINES) {
-            lines.add("no replica of this host owns " + (all.size() - MAX_LINES) + " more directories");
+            lines.accept("no replica of this host owns " + (all.size() - MAX_LINES) + " more directories");
         }
     }
 }

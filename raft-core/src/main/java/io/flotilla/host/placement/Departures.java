@@ -78,7 +78,10 @@ final class Departures {
                     ? null
                     : "it is down, and may hold one of " + unknown
                             + " managed groups that have no leader or do not exist; start it once, even on a new disk"
-                            + (hasRegistry ? ", or give up lost groups with Groups.forceDestroy" : "");
+                            + (hasRegistry
+                                    ? ", or give up lost groups with Groups.forceDestroy, or on servers with flotilla abandon or"
+                                            + " flotilla shards --accept-loss"
+                                    : "");
         }
         if (host.stoppedGroups().size() >= ClusterView.Host.MAX_STOPPED_GROUPS) {
             return "it has at least " + ClusterView.Host.MAX_STOPPED_GROUPS + " stopped replicas; start or delete them";

@@ -1,5 +1,7 @@
 package io.flotilla.host.placement;
 
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.host.placement.NameIndex.Entry;
 import io.flotilla.host.placement.NameIndex.Phase;
 import io.flotilla.request.Futures;
@@ -51,8 +53,8 @@ final class NameReconciler {
      *
      * @param hosts the hosts that may have a group
      */
-    List<String> reconcile(NameIndex index, Set<String> hosts) {
-        List<String> problems = new ArrayList<>();
+    List<Problem> reconcile(NameIndex index, Set<String> hosts) {
+        List<Problem> problems = new ArrayList<>();
         if (!index.isUsed()) {
             return problems;
         } else if (!index.isOpen(names.history())) {
@@ -64,7 +66,8 @@ final class NameReconciler {
                 List<Entry> holders =
                         entries.stream().filter(each -> each.phase().hasName()).toList();
                 if (holders.size() > 1) {
-                    problems.add(describeConflict(holders));
+                    problems.add(Problem.ofGroup(
+                            ProblemKind.NAME_CONFLICT, holders.getFirst().groupId(), describeConflict(holders)));
                 }
                 entries.stream()
                         .filter(each -> each.phase() == Phase.ENDING || each.phase() == Phase.PENDING)
@@ -79,11 +82,12 @@ final class NameReconciler {
         }
         unfinished.stream()
                 .filter(entry -> changes.stalledNs(entry.groupId()) >= STALLED_NS)
-                .forEach(entry -> problems.add(describeStall(entry)));
+                .forEach(entry -> problems.add(
+                        Problem.ofGroup(ProblemKind.REGISTRY_BLOCKED, entry.groupId(), describeStall(entry))));
         return problems;
     }
 
-    private void collectReports(Set<String> hosts, List<String> problems) {
+    private void collectReports(Set<String> hosts, List<Problem> problems) {
         long history = names.history();
         if (history != reportedHistory) {
             reportedHistory = history;
@@ -98,7 +102,7 @@ final class NameReconciler {
                 })
                 .toList();
         if (missing.isEmpty()) {
-            problems.addAll(openingProblem);
+            openingProblem.forEach(text -> problems.add(Problem.of(ProblemKind.REGISTRY_BLOCKED, text)));
             if (opening.isDone()) {
                 opening = names.open(history)
                         .whenComplete((done, cause) -> openingProblem = cause == null
@@ -107,8 +111,10 @@ final class NameReconciler {
                                         + Futures.toFlotillaException(cause).getMessage()));
             }
         } else {
-            problems.add("placement cannot change names until hosts " + missing + " have reported their groups after"
-                    + " the repair of the metadata group; start them, or remove those that are lost");
+            problems.add(Problem.of(
+                    ProblemKind.REGISTRY_BLOCKED,
+                    "placement cannot change names until hosts " + missing + " have reported their groups after"
+                            + " the repair of the metadata group; start them, or remove those that are lost"));
         }
     }
 

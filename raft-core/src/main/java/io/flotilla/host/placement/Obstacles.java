@@ -1,5 +1,7 @@
 package io.flotilla.host.placement;
 
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaRole;
 import io.flotilla.model.MemberRole;
 import io.flotilla.placement.ClusterView;
@@ -219,32 +221,39 @@ final class Obstacles {
     }
 
     /** Describes what keeps placement from finishing its work, for the host's health. */
-    List<String> describe(
+    List<Problem> describe(
             PlacementConfig config, ClusterView view, Departures departures, Set<Long> planned, long nowNs) {
-        List<String> lines = new ArrayList<>();
+        List<Problem> problems = new ArrayList<>();
         for (String hostId : config.hosts().keySet()) {
             String reason = replicas.reason(hostId, nowNs);
             if (reason != null) {
-                lines.add("placement gives host " + hostId + " no new replicas for now, because " + reason);
+                problems.add(Problem.ofHost(
+                        ProblemKind.HOST_AVOIDED,
+                        hostId,
+                        "placement gives host " + hostId + " no new replicas for now, because " + reason));
             }
         }
         departures
                 .reasonsToKeep()
-                .forEach((hostId, reason) -> lines.add("placement keeps leaving host " + hostId + ": " + reason));
+                .forEach((hostId, reason) -> problems.add(Problem.ofHost(
+                        ProblemKind.MOVE_BLOCKED, hostId, "placement keeps leaving host " + hostId + ": " + reason)));
         for (ClusterView.Group group : view.groups()) {
             String reason = group.isMoving()
                     ? moveProblem(group, view)
                     : planned.contains(group.groupId()) ? null : unplannedMoveProblem(group, config, view);
             if (reason != null) {
-                lines.add("placement cannot move " + name(group) + ": " + reason);
+                problems.add(Problem.ofGroup(
+                        ProblemKind.MOVE_BLOCKED,
+                        group.groupId(),
+                        "placement cannot move " + name(group) + ": " + reason));
             }
         }
-        if (lines.size() > MAX_LINES) {
-            int omitted = lines.size() - MAX_LINES;
-            lines.subList(MAX_LINES, lines.size()).clear();
-            lines.add("placement has " + omitted + " more problems");
+        if (problems.size() > MAX_LINES) {
+            int omitted = problems.size() - MAX_LINES;
+            problems.subList(MAX_LINES, problems.size()).clear();
+            problems.add(Problem.of(ProblemKind.MOVE_BLOCKED, "placement has " + omitted + " more problems"));
         }
-        return List.copyOf(lines);
+        return List.copyOf(problems);
     }
 
     /**

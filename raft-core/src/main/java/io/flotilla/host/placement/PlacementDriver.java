@@ -1,5 +1,6 @@
 package io.flotilla.host.placement;
 
+import io.flotilla.Problem;
 import io.flotilla.config.LeaderBalancing;
 import io.flotilla.host.balance.PreferredHosts;
 import io.flotilla.model.MemberSpec;
@@ -177,7 +178,7 @@ final class PlacementDriver implements EngineAgent {
         Set<Long> planned = new TreeSet<>();
         moves.stream().filter(move -> move.reason() != Move.Reason.LEADER).forEach(move -> planned.add(move.groupId()));
         Departures departures = new Departures(config, observed.registry, view);
-        List<String> problems = new ArrayList<>(obstacles.describe(config, view, departures, planned, nowNs));
+        List<Problem> problems = new ArrayList<>(obstacles.describe(config, view, departures, planned, nowNs));
         problems.addAll(reductions.update(nowNs));
         if (config.registry()) {
             problems.addAll(reconciler.reconcile(config, observed.registry, view));

@@ -1,5 +1,7 @@
 package io.flotilla.host.placement;
 
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaRole;
 import io.flotilla.host.recovery.CopyVerifier;
 import io.flotilla.model.MemberRole;
@@ -33,10 +35,13 @@ final class Reductions {
     }
 
     /** Forgets old refusals, and describes the others. */
-    List<String> update(long nowNs) {
+    List<Problem> update(long nowNs) {
         refusals.values().removeIf(refusal -> nowNs - refusal.atNs > RETRY_NS);
         return refusals.entrySet().stream()
-                .map(each -> "group " + each.getKey() + " keeps its surplus replicas: " + each.getValue().reason)
+                .map(each -> Problem.ofGroup(
+                        ProblemKind.MOVE_BLOCKED,
+                        each.getKey(),
+                        "group " + each.getKey() + " keeps its surplus replicas: " + each.getValue().reason))
                 .toList();
     }
 

@@ -1,6 +1,8 @@
 package io.flotilla.host.placement;
 
 import io.flotilla.GroupState;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.host.bootstrap.BootstrapService;
 import io.flotilla.host.calls.Deadline;
 import io.flotilla.model.internal.KnownStores;
@@ -71,14 +73,16 @@ final class RegistryReconciler {
      *
      * @param state the registry as it was before {@code view} was taken
      */
-    List<String> reconcile(PlacementConfig config, RegistryState state, ClusterView view) {
+    List<Problem> reconcile(PlacementConfig config, RegistryState state, ClusterView view) {
         registerHosts(config, state, view);
         List<String> unregistered = requiredHosts(config, state, view).stream()
                 .filter(id -> !state.stores.containsKey(id))
                 .toList();
         if (!state.open && !unregistered.isEmpty()) {
-            return List.of("placement cannot create groups until hosts " + unregistered
-                    + " have reported their existing groups; start or upgrade them");
+            return List.of(Problem.of(
+                    ProblemKind.REGISTRY_BLOCKED,
+                    "placement cannot create groups until hosts " + unregistered
+                            + " have reported their existing groups; start or upgrade them"));
         }
         if (!state.open) {
             var unused = registry.propose(
@@ -93,21 +97,28 @@ final class RegistryReconciler {
         hosts.addAll(hostsUp(view));
         return Stream.of(
                         names.reconcile(state.names, hosts).stream(),
-                        state.inState(GroupState.FAILED).map(RegistryClient::describeFailure),
+                        state.inState(GroupState.FAILED)
+                                .map(record -> blocked(record.groupId(), RegistryClient.describeFailure(record))),
                         failures.entrySet().stream()
-                                .map(failure -> "placement cannot create group " + failure.getKey() + " yet: "
-                                        + failure.getValue()),
+                                .map(failure -> blocked(
+                                        failure.getKey(),
+                                        "placement cannot create group " + failure.getKey() + " yet: "
+                                                + failure.getValue())),
                         describeUndeleted(state, view).stream())
-                .flatMap(lines -> lines)
+                .flatMap(problems -> problems)
                 .limit(MAX_LINES)
                 .toList();
+    }
+
+    private static Problem blocked(long groupId, String text) {
+        return Problem.ofGroup(ProblemKind.REGISTRY_BLOCKED, groupId, text);
     }
 
     /**
      * Describes the destroyed groups that had replicas in two rounds, for example stopped, quarantined or imported
      * ones.
      */
-    private List<String> describeUndeleted(RegistryState state, ClusterView view) {
+    private List<Problem> describeUndeleted(RegistryState state, ClusterView view) {
         Map<Long, Set<String>> undeleted = new TreeMap<>();
         BiConsumer<Long, String> check = (groupId, hostId) -> {
             if (state.get(groupId).state() == GroupState.DESTROYED) {
@@ -117,13 +128,16 @@ final class RegistryReconciler {
         view.groups()
                 .forEach(group -> group.replicas().forEach(replica -> check.accept(group.groupId(), replica.hostId())));
         view.hosts().forEach((hostId, each) -> each.stoppedGroups().forEach(groupId -> check.accept(groupId, hostId)));
-        List<String> lines = undeleted.entrySet().stream()
+        List<Problem> problems = undeleted.entrySet().stream()
                 .filter(group -> undeletedBefore.contains(group.getKey()))
-                .map(group -> "placement cannot delete the destroyed group " + group.getKey() + " on hosts "
-                        + group.getValue() + "; repeat Groups.forceDestroy, or stop and delete its remaining replicas")
+                .map(group -> blocked(
+                        group.getKey(),
+                        "placement cannot delete the destroyed group " + group.getKey() + " on hosts "
+                                + group.getValue()
+                                + "; repeat Groups.forceDestroy, or stop and delete its remaining replicas"))
                 .toList();
         undeletedBefore = undeleted.keySet();
-        return lines;
+        return problems;
     }
 
     /**

@@ -1,6 +1,8 @@
 package io.flotilla.host.recovery;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord.RemovedRecord;
 import io.flotilla.engine.identity.HostIdentity;
@@ -76,16 +78,19 @@ final class DeletedReplicas {
 
     /** Why the host is not ready, apart from the groups that a rebuild reports; null if no group waits. */
     @Nullable
-    String problem(List<Long> rebuilding) {
+    Problem problem(List<Long> rebuilding) {
         List<Long> groups = waits.entrySet().stream()
                 .filter(wait -> !rebuilding.contains(wait.getKey()) && !isOver(wait.getKey(), wait.getValue()))
                 .map(Map.Entry::getKey)
                 .toList();
         return groups.isEmpty()
                 ? null
-                : groups.size() + " groups, such as group " + groups.get(0)
-                        + ", lack a voter until the replicas that this host has deleted are replaced; stop no other host"
-                        + awaited.remedy();
+                : Problem.ofGroup(
+                        ProblemKind.REPLICAS_LOST,
+                        groups.get(0),
+                        groups.size() + " groups, such as group " + groups.get(0)
+                                + ", lack a voter until the replicas that this host has deleted are replaced; stop no other host"
+                                + awaited.remedy());
     }
 
     /** Whether the group is destroyed, or a successor votes. */

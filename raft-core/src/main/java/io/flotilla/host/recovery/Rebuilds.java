@@ -2,6 +2,8 @@ package io.flotilla.host.recovery;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.codec.StoredRecord;
 import io.flotilla.engine.identity.HostIdentity;
 import io.flotilla.engine.identity.RecordKeys;
@@ -209,19 +211,22 @@ public final class Rebuilds {
     }
 
     /** Describes the rebuilds that have begun, but whose old replica still has its role. */
-    public List<String> postponed() {
+    public List<Problem> postponed() {
         return describe(Rebuild::keepsRole);
     }
 
     /** Describes the rebuilds that have given up their role, unless the new replica was stopped. */
-    List<String> withoutRole() {
+    List<Problem> withoutRole() {
         return describe(rebuild -> !rebuild.keepsRole() && !hasStoppedSuccessor(rebuild));
     }
 
-    private synchronized List<String> describe(Predicate<Rebuild> wanted) {
+    private synchronized List<Problem> describe(Predicate<Rebuild> wanted) {
         return runs.values().stream()
                 .filter(run -> run.rebuild.hasBegun() && wanted.test(run.rebuild))
-                .map(run -> "group " + run.rebuild.old.groupId() + " is being rebuilt: " + run.reason)
+                .map(run -> Problem.ofGroup(
+                        ProblemKind.REBUILDING,
+                        run.rebuild.old.groupId(),
+                        "group " + run.rebuild.old.groupId() + " is being rebuilt: " + run.reason))
                 .toList();
     }
 

@@ -1,5 +1,7 @@
 package io.flotilla.host.recovery;
 
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.EngineAgent;
 import java.time.Duration;
@@ -65,11 +67,11 @@ public final class ReplicaRecovery implements EngineAgent {
     }
 
     /** Describes the replicas that are being rebuilt, were deleted, or were lost with a disk. */
-    public List<String> missingReplicas() {
-        List<String> lines = new ArrayList<>(rebuilds.withoutRole());
-        Stream.ofNullable(lost.problem()).forEach(lines::add);
-        Stream.ofNullable(deleted.problem(rebuilds.begunGroups())).forEach(lines::add);
-        return lines;
+    public List<Problem> missingReplicas() {
+        List<Problem> problems = new ArrayList<>(rebuilds.withoutRole());
+        Stream.ofNullable(lost.problem()).forEach(text -> problems.add(Problem.of(ProblemKind.REPLICAS_LOST, text)));
+        Stream.ofNullable(deleted.problem(rebuilds.begunGroups())).forEach(problems::add);
+        return problems;
     }
 
     private synchronized void wake() {

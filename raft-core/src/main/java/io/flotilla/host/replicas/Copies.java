@@ -1,5 +1,7 @@
 package io.flotilla.host.replicas;
 
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
@@ -112,28 +114,36 @@ public record Copies(
         }
     }
 
-    /** The lines for the host's health. */
-    public List<String> problems() {
+    /** The problems for the host's health. */
+    public List<Problem> problems() {
         SortedMap<Long, Shortage> groups = underReplicated();
-        List<String> lines = new ArrayList<>();
+        List<Problem> problems = new ArrayList<>();
         groups.entrySet().stream().limit(MAX_LINES).forEach(group -> {
             Shortage shortage = group.getValue();
             ReplicaHandle own = replicas.get(group.getKey());
             if (own == null || own.status().hasFailed()) {
                 // It hears nothing from its group, so the others may have failed in the same way.
-                lines.add("group " + group.getKey()
-                        + " has no working copy on this host; check those on its other hosts before you stop one");
+                problems.add(
+                        Problem.ofGroup(
+                                ProblemKind.TOO_FEW_COPIES,
+                                group.getKey(),
+                                "group " + group.getKey()
+                                        + " has no working copy on this host; check those on its other hosts before you stop one"));
                 return;
             }
-            lines.add("group " + group.getKey() + " has only " + shortage.copies + " of " + shortage.wanted
-                    + " copies; "
-                    + (shortage.hasWitness
-                            ? "placement leaves a group with a witness alone, so add a voter yourself"
-                            : "stop none of its hosts until placement has added the others"));
+            problems.add(Problem.ofGroup(
+                    ProblemKind.TOO_FEW_COPIES,
+                    group.getKey(),
+                    "group " + group.getKey() + " has only " + shortage.copies + " of " + shortage.wanted
+                            + " copies; "
+                            + (shortage.hasWitness
+                                    ? "placement leaves a group with a witness alone, so add a voter yourself"
+                                    : "stop none of its hosts until placement has added the others")));
         });
         if (groups.size() > MAX_LINES) {
-            lines.add((groups.size() - MAX_LINES) + " more groups have too few copies");
+            problems.add(Problem.of(
+                    ProblemKind.TOO_FEW_COPIES, (groups.size() - MAX_LINES) + " more groups have too few copies"));
         }
-        return lines;
+        return problems;
     }
 }

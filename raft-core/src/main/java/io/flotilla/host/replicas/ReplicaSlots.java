@@ -2,6 +2,8 @@ package io.flotilla.host.replicas;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.codec.StoredRecord.RemovedRecord;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
@@ -675,22 +677,25 @@ public final class ReplicaSlots {
     }
 
     /** Describes each pending join, except those that the resolver has accepted for a {@code managed} group. */
-    public List<String> describePendingJoins(LongPredicate managed) {
-        Map<Long, String> lines = new TreeMap<>();
+    public List<Problem> describePendingJoins(LongPredicate managed) {
+        Map<Long, Problem> problems = new TreeMap<>();
         synchronized (lock) {
             slots.forEach((group, slot) -> {
                 if (slot.isJoining() && !(slot.resolved && managed.test(group))) {
-                    lines.put(
+                    problems.put(
                             group,
-                            "group " + group
-                                    + (failures.hasFailedToJoin(group)
-                                            ? " waits for another attempt to join"
-                                            : " has not added this host as a member yet")
-                                    + (slot.refusal == null ? "" : ": " + slot.refusal));
+                            Problem.ofGroup(
+                                    ProblemKind.JOIN_PENDING,
+                                    group,
+                                    "group " + group
+                                            + (failures.hasFailedToJoin(group)
+                                                    ? " waits for another attempt to join"
+                                                    : " has not added this host as a member yet")
+                                            + (slot.refusal == null ? "" : ": " + slot.refusal)));
                 }
             });
         }
-        return List.copyOf(lines.values());
+        return List.copyOf(problems.values());
     }
 
     // ---- closing ----------------------------------------------------------------------------------------------------

@@ -2,6 +2,8 @@ package io.flotilla.host.replicas;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaResolver;
 import io.flotilla.config.Limits;
 import io.flotilla.engine.Engine;
@@ -173,8 +175,11 @@ public final class StateCleanup {
         }
     }
 
-    public synchronized List<String> problems() {
-        return failures.values().stream().map(StateCleanup::describe).toList();
+    public synchronized List<Problem> problems() {
+        return failures.values().stream()
+                .map(failure -> Problem.ofReplica(
+                        ProblemKind.DELETION_FAILED, failure.key.groupId(), failure.key.replicaId(), describe(failure)))
+                .toList();
     }
 
     private static String describe(Failure failure) {

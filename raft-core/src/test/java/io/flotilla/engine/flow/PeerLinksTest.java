@@ -3,6 +3,7 @@ package io.flotilla.engine.flow;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.Problem;
 import io.flotilla.codec.FrameCodec;
 import io.flotilla.codec.FrameType;
 import io.flotilla.codec.Receipt;
@@ -83,7 +84,9 @@ class PeerLinksTest {
         confirm(lastRequest(), WINDOW_BYTES);
 
         assertThat(fill(sender, Priority.FRESH)).isGreaterThan(SendWindow.MIN_BYTES);
-        assertThat(links.describeProblems()).hasSize(100).allMatch(line -> line.contains("has confirmed no data"));
+        assertThat(links.describeProblems())
+                .hasSize(100)
+                .allMatch(problem -> problem.text().contains("has confirmed no data"));
     }
 
     @ParameterizedTest
@@ -107,7 +110,11 @@ class PeerLinksTest {
                         WINDOW_BYTES))
                 .isInstanceOf(BadFrameException.class);
         assertThat(fill(sender, Priority.FRESH)).isZero();
-        assertThat(links.describeProblems()).singleElement().asString().contains("host b", "never sent");
+        assertThat(links.describeProblems())
+                .singleElement()
+                .returns("b", Problem::host)
+                .asString()
+                .contains("never sent");
     }
 
     @Test
@@ -119,7 +126,11 @@ class PeerLinksTest {
 
         assertThatThrownBy(() -> links.onFrame("b", FrameType.MESSAGES, frame, 0, frame.capacity()))
                 .isInstanceOf(BadFrameException.class);
-        assertThat(links.describeProblems()).singleElement().asString().contains("host b", "its window is");
+        assertThat(links.describeProblems())
+                .singleElement()
+                .returns("b", Problem::host)
+                .asString()
+                .contains("its window is");
     }
 
     @Test

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.config.Limits;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.spi.AgentRunner;
@@ -78,8 +80,8 @@ class TaskPoolTest {
         hangAndReport(1);
         assertThat(pool.describeStuckTasks())
                 .singleElement()
+                .returns(ProblemKind.STUCK, Problem::kind)
                 .asString()
-                .contains("STUCK")
                 .contains("apply-0");
         pool.offer(done::incrementAndGet);
         await().atMost(PATIENCE).until(() -> done.get() == 1);

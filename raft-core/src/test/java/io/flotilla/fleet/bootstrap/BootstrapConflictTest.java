@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
@@ -72,7 +73,7 @@ class BootstrapConflictTest {
         awaitFailed(third);
         assertThat(sim.await(sim.propose(1, 1, "goes on")).value()).isEqualTo(1);
         NodeHost leader = sim.host(sim.leaderOf(1, 1));
-        assertThat(stage.runUntil(() -> leader.status().contains("host h3 has a conflicting group 1"), 5_000))
+        assertThat(stage.runUntil(() -> leader.health().has(ProblemKind.CONFLICTING_GROUP, "h3"), 5_000))
                 .isTrue();
     }
 
@@ -99,7 +100,8 @@ class BootstrapConflictTest {
         awaitFailed(sim.host(1));
         awaitFailed(sim.host(2));
         assertThat(sim.await(sim.propose(3, 1, "second")).value()).isEqualTo(2);
-        sim.until(() -> third.status().contains("has a conflicting group 1, with members {1=h1, 2=h2, 3=h3}"));
+        sim.until(() -> third.health().has(ProblemKind.CONFLICTING_GROUP, 1)
+                && third.status().contains("{1=h1, 2=h2, 3=h3}"));
     }
 
     @Test

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord;
 import io.flotilla.config.EngineConfig;
@@ -52,8 +53,10 @@ class IdentityTest {
         NodeHost back = sim.startHost(1, CounterMachine.factory());
         sim.stage.runFor(5_000);
         assertThat(back.info(1).role()).isEqualTo("waiting");
-        assertThat(back.status()).contains("[1:1] waiting").contains("h2").contains("h3");
-        assertThat(sim.host(2).status()).contains("host h1 is refused").contains("store");
+        assertThat(back.health()).matches(found -> found.has(ProblemKind.AWAITING_MEMBERS, 1));
+        assertThat(back.status()).contains("h2").contains("h3");
+        assertThat(sim.host(2).health()).matches(found -> found.has(ProblemKind.PEER_REFUSED, "h1"));
+
         assertThat(sim.await(sim.propose(2, 1, "after")).value()).isEqualTo(2);
         assertThat(sim.failure(sim.propose(1, 1, "never"))).isInstanceOf(FlotillaException.NoLeader.class);
     }
@@ -64,7 +67,8 @@ class IdentityTest {
         sim.startHost(1, CounterMachine.factory());
         sim.startHost(2, CounterMachine.factory());
         sim.stage.runFor(10_000);
-        assertThat(sim.host(1).status()).contains("[1:1] waiting").contains("h3");
+        assertThat(sim.host(1).health()).matches(found -> found.has(ProblemKind.AWAITING_MEMBERS, 1));
+        assertThat(sim.host(1).status()).contains("h3");
         sim.startHost(3, CounterMachine.factory());
         sim.awaitReady();
         sim.stage.crash("h3");
@@ -83,16 +87,18 @@ class IdentityTest {
         sim.stage.crash("h1");
         sim.startHost(1, CounterMachine.factory());
         sim.stage.runFor(5_000);
-        assertThat(sim.host(1).status())
+        assertThat(sim.host(1).health().problemsOf(ProblemKind.AWAITING_MEMBERS))
                 .as("after a crash")
-                .contains("[1:1] waiting")
+                .singleElement()
+                .asString()
                 .contains("h3");
         sim.await(sim.host(2).groups().stopReplica(1));
         sim.host(2).startReplica(1, CounterMachine.factory());
         sim.stage.runFor(5_000);
-        assertThat(sim.host(2).status())
+        assertThat(sim.host(2).health().problemsOf(ProblemKind.AWAITING_MEMBERS))
                 .as("after a stop")
-                .contains("[1:2] waiting")
+                .singleElement()
+                .asString()
                 .contains("h3");
         sim.startHost(3, CounterMachine.factory());
         sim.awaitReady();
@@ -107,7 +113,7 @@ class IdentityTest {
         sim.startHost(2, CounterMachine.factory());
         sim.startHost(1, CounterMachine.factory());
         sim.stage.runFor(5_000);
-        assertThat(sim.host(2).status()).contains("host h1 is refused");
+        assertThat(sim.host(2).health()).matches(found -> found.has(ProblemKind.PEER_REFUSED, "h1"));
     }
 
     @Test
@@ -120,7 +126,8 @@ class IdentityTest {
         cluster.runFor(5_000);
         assertThat(cluster.hosts().values()).allSatisfy(host -> {
             assertThat(host.leader(1).isKnown()).isFalse();
-            assertThat(host.status()).contains("has a conflicting group 1").contains("addMember");
+            assertThat(host.health()).matches(found -> found.has(ProblemKind.CONFLICTING_GROUP, 1));
+            assertThat(host.status()).contains("addMember");
         });
     }
 

@@ -5,6 +5,7 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaRole;
 import io.flotilla.Routing;
 import io.flotilla.config.GroupConfig;
@@ -58,7 +59,7 @@ class InactiveMemberTest {
         fleet.stage.runFor(5_000);
         fleet.restart(3);
 
-        fleet.until(() -> fleet.host(1).status().contains("store"));
+        fleet.until(() -> fleet.host(1).health().has(ProblemKind.PEER_REFUSED));
         fleet.stage.runFor(2_000); // until h1 has noticed that the old connection is gone
         assertThat(requireNonNull(fleet.host(1).info().connections().get("h3")).connected())
                 .isFalse();

@@ -146,7 +146,7 @@ class InitialMemberTest {
         wipe(2);
         fleet.stage.runFor(5_000);
 
-        assertThat(fleet.host(3).status()).doesNotContain("disabled");
+        assertThat(fleet.host(3).health().live()).isTrue();
     }
 
     @Test

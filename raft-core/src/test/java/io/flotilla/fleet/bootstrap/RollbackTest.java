@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.sim.check.Invariant;
@@ -36,7 +37,7 @@ class RollbackTest {
         sim.stage.crash("h1");
         sim.stage.restore("h1", copy);
         NodeHost back = sim.startHost(1, CounterMachine.factory());
-        assertThat(sim.stage.runUntil(() -> back.status().contains(WORDS), 5_000))
+        assertThat(sim.stage.runUntil(() -> back.health().has(ProblemKind.ROLLED_BACK), 5_000))
                 .as(back.status())
                 .isTrue();
         return back;
@@ -51,7 +52,10 @@ class RollbackTest {
         sim.stage.runFor(3_000);
         assertThat(back.info(1).role()).isEqualTo("failed");
         assertThat(back.leader(1).isKnown()).isFalse();
-        assertThat(sim.host(2).status()).contains("host h1 is not connected: the data directory of host h1 " + WORDS);
+        assertThat(sim.host(2).health().problemsOf(ProblemKind.PEER_DISCONNECTED))
+                .singleElement()
+                .asString()
+                .contains("h1 " + WORDS);
         assertThat(sim.host(2).leader(1).hostId()).isIn("h2", "h3");
         sim.await(sim.propose(2, 1, "by the others"));
         sim.stage.crash("h3");
@@ -71,7 +75,9 @@ class RollbackTest {
         sim.await(sim.propose(1, 1, "after it"));
         assertTakesNoPart(startOn(copy));
         restart(1);
-        assertThat(sim.host(1).status()).as("at once").contains(WORDS);
+        assertThat(sim.host(1).health().has(ProblemKind.ROLLED_BACK))
+                .as("at once")
+                .isTrue();
         sim.stage.crash("h1");
         sim.stage.wipe("h1");
         NodeHost anew = sim.stage.start("h1");
@@ -145,7 +151,10 @@ class RollbackTest {
         sim.stage.runFor(5_000);
         assertThat(host.leader(1).isKnown()).isFalse();
         assertThat(host.status()).contains("cannot record its start");
-        assertThat(sim.host(2).status()).contains("host h1 is not connected: the disk of host h1 is full");
+        assertThat(sim.host(2).health().problemsOf(ProblemKind.PEER_DISCONNECTED))
+                .singleElement()
+                .asString()
+                .contains("the disk of host h1 is full");
         disk.setFull(false);
         sim.await(host.ready(1, Fleet.MEDIUM));
         assertThat(sim.stage.runUntil(() -> host.status().startsWith("ok"), 5_000))

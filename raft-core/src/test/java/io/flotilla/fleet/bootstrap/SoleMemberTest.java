@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
@@ -65,7 +66,7 @@ class SoleMemberTest {
 
         assertThat(fleet.failure(wiped.propose(1, COMMAND, Fleet.MEDIUM, Routing.FORWARD)))
                 .isInstanceOf(FlotillaException.class);
-        assertThat(wiped.status()).doesNotContain("second cluster");
+        assertThat(wiped.health().problemsOf(ProblemKind.SECOND_CLUSTER)).isEmpty();
         assertThat(wiped.groups().recorded()).as("it waits until it may ask").hasSize(joining ? 0 : 1);
     }
 

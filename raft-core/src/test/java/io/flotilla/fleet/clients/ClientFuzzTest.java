@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.code_intelligence.jazzer.api.FuzzedDataProvider;
 import com.code_intelligence.jazzer.junit.FuzzTest;
+import io.flotilla.ProblemKind;
 import io.flotilla.codec.FrameType;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostRequest.RequestPiece;
@@ -83,7 +84,12 @@ class ClientFuzzTest {
         raw.channel.close();
         service.stage.runFor(62_000);
         assertThat(service.write(service.named("last"))).isPositive();
-        assertThat(service.fleet.host(1).status()).doesNotContain("died", "quarantined");
+        assertThat(service.fleet.host(1).health().problemsOf(ProblemKind.QUARANTINED))
+                .isEmpty();
+        assertThat(service.fleet.host(1).health().problemsOf(ProblemKind.THREAD_DIED))
+                .isEmpty();
+        assertThat(service.fleet.host(1).health().problemsOf(ProblemKind.HOST_FAILED))
+                .isEmpty();
         service.fleet.until(() -> service.gauge(1, "client_bytes") == 0);
     }
 

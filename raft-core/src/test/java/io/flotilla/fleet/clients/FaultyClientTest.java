@@ -5,6 +5,7 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.ClusterClient;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.codec.ClientProtocol;
 import io.flotilla.codec.FrameType;
@@ -47,7 +48,9 @@ class FaultyClientTest {
         service.stage.runFor(45_000);
         assertThat(fleet.host(1).info().underWay()).isEmpty();
         assertThat(fleet.host(1).addresses()).containsOnlyKeys("h1", "h2", "h3", "h4", "h5");
-        assertThat(fleet.host(1).status()).doesNotContain("died", "raw", "anonymous");
+        assertThat(fleet.host(1).health().problemsOf(ProblemKind.THREAD_DIED)).isEmpty();
+        assertThat(fleet.host(1).health().problemsOf(ProblemKind.HOST_FAILED)).isEmpty();
+        assertThat(fleet.host(1).status()).doesNotContain("raw", "anonymous");
     }
 
     @Test

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.FlotillaException;
 import io.flotilla.LeaderInfo;
 import io.flotilla.Outcome;
+import io.flotilla.ProblemKind;
 import io.flotilla.ProposalResult;
 import io.flotilla.ReplicaRole;
 import io.flotilla.Routing;
@@ -82,7 +83,8 @@ class HibernationTest {
         fleet.start(3);
 
         fleet.until(() -> fleet.host(3).info(1).appliedIndex() >= index);
-        assertThat(fleet.host(1).status()).contains("the log store has not answered");
+        assertThat(fleet.host(1).health().problemsOf(ProblemKind.LOG_STORE_STALLED))
+                .isNotEmpty();
     }
 
     @Test

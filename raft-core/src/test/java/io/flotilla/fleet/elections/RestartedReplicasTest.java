@@ -3,6 +3,7 @@ package io.flotilla.fleet.elections;
 import static io.flotilla.fleet.Fleet.HOSTS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.ProblemKind;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.sim.check.Invariant;
@@ -86,7 +87,7 @@ class RestartedReplicasTest {
 
         assertThat(fleet.ids()).noneMatch(group -> fleet.host(3).leader(group).isKnown());
         fleet.start(2);
-        fleet.until(() -> fleet.host(1).status().contains("was rolled back"));
+        fleet.until(() -> fleet.host(1).health().has(ProblemKind.ROLLED_BACK));
     }
 
     @Test
@@ -115,7 +116,7 @@ class RestartedReplicasTest {
 
         assertThat(fleet.ids()).noneMatch(group -> fleet.host(3).leader(group).isKnown());
         fleet.start(2);
-        fleet.until(() -> fleet.host(1).status().contains("was rolled back"));
+        fleet.until(() -> fleet.host(1).health().has(ProblemKind.ROLLED_BACK));
     }
 
     @Test

@@ -5,6 +5,7 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static io.flotilla.statemachine.StateMachineKind.IN_MEMORY;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.config.LeaderBalancing;
 import io.flotilla.fleet.Fleet;
@@ -112,7 +113,7 @@ class StuckReplicaLeadershipTest {
         fleet.await(fleet.host(2).transferLeadership(2, "h2", TIMEOUT));
         CompletableFuture<String> leader = new CompletableFuture<>();
         fleet.disk("h1", 2).duringNextUpdate(() -> {
-            fleet.until(() -> fleet.host(1).info(2).status().startsWith("STUCK"));
+            fleet.until(() -> fleet.host(1).info(2).has(ProblemKind.STUCK));
             preferred = Set.of("h3");
             fleet.stage.runFor(30_000);
             leader.complete(fleet.host(3).leader(1).hostId());
@@ -151,7 +152,7 @@ class StuckReplicaLeadershipTest {
     }
 
     private static void awaitStuck(Fleet fleet, int host) {
-        fleet.until(() -> fleet.host(host).info(1).status().startsWith("STUCK"));
+        fleet.until(() -> fleet.host(host).info(1).has(ProblemKind.STUCK));
     }
 
     /** Writes on a host for that long, and returns the total time of the writes that failed or took over 200 ms. */

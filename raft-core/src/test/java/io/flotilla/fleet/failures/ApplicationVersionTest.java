@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaRole;
 import io.flotilla.Routing;
 import io.flotilla.StoppedHost;
@@ -70,8 +71,11 @@ class ApplicationVersionTest {
         Failures.compactPast(fleet);
 
         int leader = fleet.host(1).info(1).replicaRole() == ReplicaRole.LEADER ? 1 : 2;
-        assertThat(fleet.host(leader).info(1).status()).contains("host h3 has application version 1");
-        assertThat(fleet.host(leader).health().problems()).noneMatch(line -> line.contains("logBudgetBytes"));
+        assertThat(fleet.host(leader).info(1)).matches(found -> found.has(ProblemKind.NEEDS_UPGRADE, "h3"));
+        assertThat(fleet.host(leader).health().problemsOf(ProblemKind.LOG_OVER_BUDGET))
+                .isEmpty();
+        assertThat(fleet.host(leader).health().problemsOf(ProblemKind.TRANSFER_OVER_BUDGET))
+                .isEmpty();
         deploy(2, 3);
         assertThat(fleet.count(3)).isEqualTo(fleet.count(1));
     }
@@ -287,7 +291,7 @@ class ApplicationVersionTest {
     }
 
     private void assertWaits(int host) {
-        fleet.until(() -> fleet.host(host).info(1).status().contains("requires application version 2"));
+        fleet.until(() -> fleet.host(host).info(1).has(ProblemKind.NEEDS_UPGRADE));
         assertThat(fleet.host(host).info(1).replicaRole()).isEqualTo(ReplicaRole.WAITING);
         assertThat(fleet.host(host).health().ready()).isFalse();
         assertThat(failure(fleet.host(host).read(1, "count", Fleet.TIMEOUT)))

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.ConsistencyReport;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.ProblemKind;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.SkewedCounter;
 import io.flotilla.statemachine.StateMachineFactory;
@@ -67,7 +68,8 @@ class DivergenceTest {
 
         assertThat(read(1)).isEqualTo(1);
         assertThat(fleet.host(2).leader(1).hostId()).isNotEqualTo("h1");
-        assertThat(fleet.host(1).status()).contains("differs from a majority");
+        assertThat(fleet.host(1).health().problemsOf(ProblemKind.REPLICAS_DIFFER))
+                .isNotEmpty();
         assertThat(fleet.host(1).reads().hasActiveVoter(1)).isFalse();
         assertThatThrownBy(() -> readLocally(1)).isInstanceOf(FlotillaException.Unavailable.class);
         assertThatThrownBy(() -> fleet.host(1).exportSnapshot(1, directory.resolve("backup")))

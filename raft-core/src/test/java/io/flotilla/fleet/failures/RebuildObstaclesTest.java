@@ -5,6 +5,7 @@ import static io.flotilla.statemachine.StateMachineKind.ON_DISK;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.GroupInfo;
+import io.flotilla.ProblemKind;
 import io.flotilla.fleet.Fleet;
 import java.util.List;
 import java.util.Map;
@@ -38,7 +39,8 @@ class RebuildObstaclesTest {
         assertThat(fleet.failure(rebuild())).hasMessageContaining("deleteState fails");
         var unused = fleet.host(1).addMember(1, "h3", "", LONG);
         fleet.stage.runFor(10_000);
-        assertThat(fleet.host(3).status()).contains("could not be joined: [1:3] was deleted");
+        assertThat(fleet.host(3).health()).matches(found -> found.has(ProblemKind.JOIN_FAILED, 1));
+        assertThat(fleet.host(3).health()).matches(found -> found.has(ProblemKind.DELETION_FAILED, 1));
         fleet.cleanupFails = false;
         assertReadyOnlyOnceRebuilt();
     }
@@ -65,9 +67,11 @@ class RebuildObstaclesTest {
         fleet.restart(3);
         fleet.stage.runFor(5_000);
         assertThat(fleet.host(3).health().missingReplicas())
-                .singleElement()
-                .asString()
-                .contains("being rebuilt");
+                .containsExactly(fleet.host(3)
+                        .health()
+                        .problemsOf(ProblemKind.REBUILDING)
+                        .getFirst()
+                        .text());
         fleet.stage.snapshots("h3").setFull(false);
         assertReadyOnlyOnceRebuilt();
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
+import io.flotilla.ProblemKind;
 import io.flotilla.RecordedReplica;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
@@ -67,8 +68,8 @@ class RebuildTest {
         assertThat(fleet.disk("h3", 1)).isNotSameAs(before);
         assertThat(fleet.host(3).info(1).membership().voters()).isEqualTo(Map.of(1L, "h1", 2L, "h2", 4L, "h3"));
         assertThat(fleet.count(3)).isEqualTo(count);
-        fleet.until(() -> fleet.host(3).health().ready()
-                && fleet.host(3).health().problems().stream().noneMatch(line -> line.contains("rebuilt")));
+        fleet.until(
+                () -> fleet.host(3).health().ready() && !fleet.host(3).health().has(ProblemKind.REBUILDING));
     }
 
     @ParameterizedTest
@@ -172,14 +173,14 @@ class RebuildTest {
             }
         });
         fleet.write(1);
-        fleet.stage.runUntil(() -> fleet.host(3).info(1).status().contains("STUCK"), 120_000);
+        fleet.stage.runUntil(() -> fleet.host(3).info(1).has(ProblemKind.STUCK), 120_000);
 
         var refused = fleet.host(3).groups().rebuild(1, TIMEOUT);
 
         fleet.assertFails(refused, FlotillaException.InvalidRequest.class, Outcome.NOT_APPLIED);
         assertThat(fleet.host(1).info(1).membership().voters()).containsEntry(3L, "h3");
         hangs.set(false);
-        fleet.until(() -> !fleet.host(3).info(1).status().contains("STUCK"));
+        fleet.until(() -> !fleet.host(3).info(1).has(ProblemKind.STUCK));
         fleet.await(fleet.host(3).groups().rebuild(1, TIMEOUT));
     }
 
@@ -192,7 +193,7 @@ class RebuildTest {
 
         fleet.assertFails(waiting, FlotillaException.Stopped.class, Outcome.UNKNOWN);
         fleet.restart(3);
-        assertThat(fleet.host(3).health().problems()).noneMatch(line -> line.contains("rebuilt"));
+        assertThat(fleet.host(3).health().problemsOf(ProblemKind.REBUILDING)).isEmpty();
         fleet.await(fleet.host(1).groups().removeMember(1, "h3", TIMEOUT));
         assertStaysOut(fleet);
     }
@@ -212,7 +213,7 @@ class RebuildTest {
     private static void assertStaysOut(Fleet fleet) {
         fleet.stage.runFor(30_000);
         assertThat(fleet.host(1).info(1).membership().hasHost("h3")).isFalse();
-        assertThat(fleet.host(3).health().problems()).noneMatch(line -> line.contains("rebuilt"));
+        assertThat(fleet.host(3).health().problemsOf(ProblemKind.REBUILDING)).isEmpty();
         assertThat(fleet.host(3).health().ready()).isTrue();
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaRole;
 import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
@@ -43,7 +44,8 @@ class UpdateMistakeTest {
 
         fleet.assertFails(unseen, FlotillaException.Unavailable.class, Outcome.UNKNOWN);
         fleet.assertFails(invalid, FlotillaException.Unavailable.class, Outcome.UNKNOWN);
-        assertThat(fleet.host(1).info(1).status()).contains("quarantined", "update returned before the command");
+        assertThat(fleet.host(1).info(1).problemsOf(ProblemKind.QUARANTINED)).isNotEmpty();
+        assertThat(fleet.host(1).info(1).status()).contains("update returned before the command");
     }
 
     @Test

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.client.Session;
 import io.flotilla.fleet.Fleet;
@@ -128,7 +129,7 @@ class CloseTest {
         host.close();
 
         assertThat(host.health().live()).isFalse();
-        assertThat(host.status()).contains("is closed");
+        assertThat(host.health().problemsOf(ProblemKind.HOST_CLOSED)).isNotEmpty();
         assertThat(host.groups().recorded()).hasSize(2);
         assertThatCode(() -> {
                     host.info();

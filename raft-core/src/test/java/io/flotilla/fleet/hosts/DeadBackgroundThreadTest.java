@@ -4,6 +4,7 @@ import static io.flotilla.statemachine.StateMachineKind.IN_MEMORY;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.LogPosition;
+import io.flotilla.ProblemKind;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.RecordingSubscriber;
 import io.flotilla.spi.LogDb;
@@ -29,7 +30,7 @@ class DeadBackgroundThreadTest {
         });
         fleet.restart(1);
         fleet.create(1, 3).write(1);
-        assertThat(fleet.host(1).health().problems()).noneMatch(line -> line.contains("died"));
+        assertThat(fleet.host(1).health().problemsOf(ProblemKind.THREAD_DIED)).isEmpty();
 
         failNextRead.set(true);
         var unused = new RecordingSubscriber<>(fleet.host(1).reads().subscribe(1, LogPosition.START), 1);

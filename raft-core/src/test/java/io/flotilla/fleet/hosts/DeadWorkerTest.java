@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
@@ -47,7 +48,11 @@ class DeadWorkerTest {
         host.startReplica(GroupConfig.founding(2, 1, Map.of(1L, "h1")), CounterMachine.factory());
         CompletableFuture<?> waiting = host.ready(2, Duration.ofSeconds(5));
         stage.runFor(1_000);
-        assertThat(host.status()).contains("agent step-0 died").contains("no randomness left");
+        assertThat(host.health().problemsOf(ProblemKind.HOST_FAILED))
+                .singleElement()
+                .asString()
+                .contains("step-0")
+                .contains("no randomness left");
         assertThat(waiting).isCompletedExceptionally();
         assertThat(host.leader(1).isKnown()).isFalse();
         assertThat(host.info(1).role()).isEqualTo("failed");

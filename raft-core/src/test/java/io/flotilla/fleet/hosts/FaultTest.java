@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
@@ -223,7 +225,8 @@ public class FaultTest {
         sim.awaitReady();
         assertThat(sim.await(sim.propose(2, 1, "poison")).index()).isPositive();
         sim.stage.runFor(3_000);
-        assertThat(sim.host(1).status()).contains("[1:1] quarantined").contains("poison at");
+        assertThat(sim.host(1).health()).matches(found -> found.has(ProblemKind.QUARANTINED, 1));
+        assertThat(sim.host(1).status()).contains("poison at");
         assertThat(sim.await(sim.propose(1, 1, "forwarded")).index()).isPositive();
         assertThat(sim.await(sim.propose(2, 1, "the others go on")).index()).isPositive();
         assertThat(sim.await(sim.propose(1, 2, "another group here")).index()).isPositive();
@@ -284,7 +287,8 @@ public class FaultTest {
         sim.startHost(1, onDisk(false, made::add));
         assertThat(made).containsExactly(2L);
         sim.stage.runFor(3_000);
-        assertThat(sim.host(1).status()).contains("[1:1] quarantined").contains("poison at");
+        assertThat(sim.host(1).health()).matches(found -> found.has(ProblemKind.QUARANTINED, 1));
+        assertThat(sim.host(1).status()).contains("poison at");
         assertThat(sim.host(1).info(2).status()).isEqualTo("ok");
         assertThat(sim.await(sim.propose(1, 1, "forwarded")).index()).isPositive();
         assertThatThrownBy(() -> sim.localCount(1, 1)).isInstanceOf(FlotillaException.Unavailable.class);
@@ -333,7 +337,8 @@ public class FaultTest {
         sim.stage.disk("h" + leader).failNextSave(InMemoryDisk.FailedSave.LOST);
         assertThat(sim.failure(sim.propose(leader, 1, "during"))).isInstanceOf(FlotillaException.class);
         sim.stage.runFor(4_000);
-        assertThat(sim.host(leader).status()).contains("is disabled");
+        assertThat(sim.host(leader).health().problemsOf(ProblemKind.HOST_FAILED))
+                .isNotEmpty();
         assertThat(sim.await(sim.propose(other, 1, "after")).value()).isBetween(2L, 3L);
     }
 
@@ -346,7 +351,7 @@ public class FaultTest {
         sim.stage.crash("h" + leader);
         sim.stage.disk("h" + voter).failNextSave(InMemoryDisk.FailedSave.WRITTEN);
         sim.stage.runFor(20_000);
-        assertThat(sim.host(voter).status()).contains("is disabled");
+        assertThat(sim.host(voter).health().problemsOf(ProblemKind.HOST_FAILED)).isNotEmpty();
         assertThat(sim.leaderOf(1, other))
                 .as("of two, one cannot promise anything")
                 .isZero();
@@ -367,8 +372,10 @@ public class FaultTest {
         sim.stage.disk("h" + liar).setSyncsIgnored(false);
         sim.startHost(liar, CounterMachine.factory());
         sim.stage.runFor(3_000);
-        assertThat(sim.host(liar).status())
-                .contains("[1:" + liar + "] quarantined")
+        assertThat(sim.host(liar).health().problemsOf(ProblemKind.QUARANTINED))
+                .singleElement()
+                .returns(liar, Problem::replica)
+                .asString()
                 .contains("lost");
         assertThat(sim.await(sim.propose(liar, 2, "its other group goes on")).index())
                 .isPositive();
@@ -383,7 +390,8 @@ public class FaultTest {
         sim.stage.disk("h" + leader).setFull(true);
         var waiting = sim.propose(leader, 1, "waits for space");
         sim.stage.runFor(300);
-        assertThat(sim.host(leader).status()).contains("full");
+        assertThat(sim.host(leader).health().problemsOf(ProblemKind.LOG_STORE_FULL))
+                .isNotEmpty();
         assertThat(sim.failure(sim.propose(leader, 1, "refused")))
                 .isInstanceOf(FlotillaException.Busy.class)
                 .hasMessageContaining("full");
@@ -447,7 +455,7 @@ public class FaultTest {
         assertThat(sim.localCount(1, 1))
                 .as("before, and the first of the block")
                 .isEqualTo(2L);
-        assertThat(sim.host(1).status()).doesNotContain("quarantined");
+        assertThat(sim.host(1).health().problemsOf(ProblemKind.QUARANTINED)).isEmpty();
     }
 
     @Test
@@ -460,6 +468,9 @@ public class FaultTest {
         sim.stage.disk("h1").corrupt(new ReplicaKey(1, 1), last);
         sim.startHost(1, CounterMachine.factory());
         sim.stage.runFor(3_000);
-        assertThat(sim.host(1).status()).contains("[1:1] quarantined: its log cannot be read");
+        assertThat(sim.host(1).health().problemsOf(ProblemKind.QUARANTINED))
+                .singleElement()
+                .asString()
+                .contains("its log cannot be read");
     }
 }

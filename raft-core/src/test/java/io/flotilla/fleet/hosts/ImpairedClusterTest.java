@@ -7,6 +7,7 @@ import static io.flotilla.statemachine.StateMachineKind.ON_DISK;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.HostHealth;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.GroupConfig;
@@ -134,7 +135,7 @@ class ImpairedClusterTest {
             fleet.stage.runFor(10_000);
         }
         assertThat(fleet.host(3).health().ready()).as(fleet.host(3)::status).isTrue();
-        assertThat(fleet.host(3).status()).contains("group 1 is being rebuilt");
+        assertThat(fleet.host(3).health()).matches(found -> found.has(ProblemKind.REBUILDING, 1));
 
         fleet.start(2);
         fleet.until(() -> !fleet.host(3).health().ready(), 120_000);
@@ -153,7 +154,7 @@ class ImpairedClusterTest {
 
         assertThat(fleet.host(1).info(1).membership().hasHost("h3")).isFalse();
         assertThat(fleet.host(3).health().ready()).isTrue();
-        assertThat(fleet.host(3).status()).doesNotContain("rebuilt");
+        assertThat(fleet.host(3).health().problemsOf(ProblemKind.REBUILDING)).isEmpty();
     }
 
     @Test

@@ -6,6 +6,7 @@ import io.flotilla.HostHealth;
 import io.flotilla.HostListener;
 import io.flotilla.LeaderInfo;
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
@@ -113,7 +114,7 @@ class ListenerTest {
     void reportsLeadersReplicasAndConnections() {
         started();
         assertThat(sim.host(1).health())
-                .isEqualTo(new HostHealth(true, true, List.of(), "", List.of(), List.of(), true));
+                .isEqualTo(new HostHealth(true, true, List.of(), "", List.of(), List.of(), true, List.of()));
         awaitEvent("connected h2", "connected h3", "leader h" + sim.leaderOf(1, 1), "ready 1:1");
 
         stage.partition(List.of("h1"), List.of("h2", "h3"));
@@ -121,7 +122,7 @@ class ListenerTest {
         HostHealth alone = sim.host(1).health();
         assertThat(alone.live()).isTrue();
         assertThat(alone.ready()).isFalse();
-        assertThat(alone.problems()).anyMatch(line -> line.startsWith("host h2 is not connected"));
+        assertThat(alone).matches(found -> found.has(ProblemKind.PEER_DISCONNECTED, "h2"));
 
         stage.heal();
         awaitEvent("connected h2", "connected h3", "ready 1:1");
@@ -137,7 +138,7 @@ class ListenerTest {
         sim.await(sim.propose(2, 1, "what the first has no space for"));
         awaitEvent("full");
         assertThat(sim.host(1).health().ready()).isFalse();
-        assertThat(sim.host(1).health().problems()).anyMatch(line -> line.contains("disk of the log store is full"));
+        assertThat(sim.host(1).health().problemsOf(ProblemKind.LOG_STORE_FULL)).isNotEmpty();
         stage.disk("h1").setFull(false);
         awaitEvent("space");
         assertThat(sim.host(1).health().ready()).isTrue();

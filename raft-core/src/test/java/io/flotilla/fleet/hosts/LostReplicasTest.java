@@ -6,6 +6,8 @@ import static io.flotilla.statemachine.StateMachineKind.ON_DISK;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaRole;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.placement.Placement;
@@ -117,7 +119,11 @@ class LostReplicasTest {
         fleet.await(fleet.host(3).groups().stopReplica(1));
         fleet.await(fleet.host(3).groups().deleteReplica(1));
         assertH3StaysUnready(fleet);
-        assertThat(fleet.host(3).status()).contains("group 1", "maxMoves");
+        assertThat(fleet.host(3).health().problemsOf(ProblemKind.REPLICAS_LOST))
+                .singleElement()
+                .returns(1L, Problem::group)
+                .asString()
+                .contains("maxMoves");
 
         fleet.await(fleet.host(1).addMember(1, "h4", "", TIMEOUT));
         fleet.await(fleet.host(1).groups().removeMember(1, "h3", TIMEOUT));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.ProblemKind;
 import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
@@ -37,7 +38,8 @@ class LoudFailureTest {
         try (SoloHost solo = new SoloHost(
                 EngineConfig.DEFAULT, null, FaultyLogDb.over(disk.factory(), fault, FaultyLogDb.holder()))) {
             solo.host.startReplica(GroupConfig.founding(1, 1, Map.of(1L, "h1")), CounterMachine.factory());
-            solo.awaitStatus("agent log-reader died");
+            solo.awaitProblem(ProblemKind.HOST_FAILED);
+            solo.awaitStatus("log-reader");
             CompletableFuture<ProposalResult> refused =
                     solo.host.propose(1, COMMAND, SoloHost.TIMEOUT, Routing.FORWARD);
             assertThat(refused)
@@ -103,7 +105,7 @@ class LoudFailureTest {
                     solo.host.propose(1, COMMAND, Duration.ofMillis(100), Routing.FORWARD);
             assertThat(late.handle((value, cause) -> cause).join())
                     .isInstanceOf(FlotillaException.DeadlineExceeded.class);
-            solo.awaitStatus("log store has not answered for");
+            solo.awaitProblem(ProblemKind.LOG_STORE_STALLED);
             store[0].letGo();
             assertThat(solo.host
                             .propose(1, COMMAND, SoloHost.TIMEOUT, Routing.FORWARD)

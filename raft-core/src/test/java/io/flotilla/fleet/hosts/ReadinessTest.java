@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Groups;
+import io.flotilla.ProblemKind;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.model.MemberRole;
@@ -96,7 +97,10 @@ class ReadinessTest {
         fleet.disks.remove("h3/1");
         fleet.start(3);
         assertStaysUnready(3);
-        assertThat(fleet.host(3).status()).contains("lack a voter", "maxMoves");
+        assertThat(fleet.host(3).health().problemsOf(ProblemKind.REPLICAS_LOST))
+                .singleElement()
+                .asString()
+                .contains("maxMoves");
         assertThat(fleet.host(1).status()).contains("group 1 has only 2 of 3 copies");
         fleet.stage.partition(List.of("h3"), List.of("h1", "h2", "h4"));
         fleet.restart(3);

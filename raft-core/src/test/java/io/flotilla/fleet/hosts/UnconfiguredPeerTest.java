@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.engine.identity.AddressBook;
 import io.flotilla.engine.identity.FeatureReports;
@@ -46,7 +48,7 @@ class UnconfiguredPeerTest {
         fleet.write(5);
         fleet.crash(5);
         stage.runFor(5_000);
-        assertThat(fleet.host(1).status()).contains("host h5 is not connected");
+        assertThat(fleet.host(1).health()).matches(found -> found.has(ProblemKind.PEER_DISCONNECTED, "h5"));
 
         stage.runFor(EXPIRED_MS);
 
@@ -77,7 +79,10 @@ class UnconfiguredPeerTest {
         fleet.crash(4);
         stage.runFor(3 * EXPIRED_MS);
         assertThat(fleet.host(1).addresses()).containsKeys("h4", "h5");
-        assertThat(fleet.host(1).health().problems()).singleElement().asString().contains("h4 is not connected");
+        assertThat(fleet.host(1).health().problemValues())
+                .singleElement()
+                .returns(ProblemKind.PEER_DISCONNECTED, Problem::kind)
+                .returns("h4", Problem::host);
     }
 
     @Test
@@ -123,9 +128,10 @@ class UnconfiguredPeerTest {
                 .isInstanceOf(FlotillaException.DeadlineExceeded.class)
                 .hasMessageContainingAll("[h1, h2, h3, h4]", "dial back", "behind-nat:1");
         assertThat(failureOf(client.sessions().propose(1, COMMAND, TIMEOUT))).hasMessageContaining("dial back");
-        assertThat(client.health().problems())
+        assertThat(client.health().problemValues())
                 .hasSize(SERVERS.size())
-                .allMatch(line -> line.contains("sends nothing") && line.contains("behind-nat:1"));
+                .allMatch(problem -> problem.kind() == ProblemKind.PEER_SILENT
+                        && problem.text().contains("behind-nat:1"));
     }
 
     @Test

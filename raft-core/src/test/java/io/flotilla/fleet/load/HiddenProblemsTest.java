@@ -5,6 +5,7 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static io.flotilla.statemachine.StateMachineKind.IN_MEMORY;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.fleet.Fleet;
 import java.io.IOException;
@@ -34,7 +35,8 @@ class HiddenProblemsTest {
         fleet.await(fleet.host(4).groups().stopReplica(8));
         fleet.stage.runFor(15_000);
 
-        assertThat(fleet.host(1).groups().info(8).status()).contains("has not responded");
+        assertThat(fleet.host(1).groups().info(8).problemsOf(ProblemKind.MEMBER_SILENT))
+                .isNotEmpty();
         assertThat(fleet.host(1).status()).contains("[8:1]");
     }
 
@@ -57,7 +59,13 @@ class HiddenProblemsTest {
                 .isNotNull();
         fleet.stage.runFor(1_000);
 
-        assertThat(fleet.host(1).groups().info(41).status()).contains("quarantined");
-        assertThat(fleet.host(1).status()).contains("quarantined");
+        assertThat(fleet.host(1).groups().info(41).problemsOf(ProblemKind.QUARANTINED))
+                .isNotEmpty();
+        assertThat(fleet.host(1).health().problems())
+                .contains(fleet.host(1)
+                        .health()
+                        .problemsOf(ProblemKind.QUARANTINED)
+                        .getFirst()
+                        .text());
     }
 }

@@ -5,10 +5,13 @@ import static io.flotilla.fleet.Fleet.LONG;
 import static io.flotilla.fleet.Fleet.SHORT;
 import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Groups;
 import io.flotilla.Outcome;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
@@ -16,6 +19,7 @@ import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
+import io.flotilla.report.ProblemSummary;
 import io.flotilla.sim.Setting;
 import io.flotilla.sim.Shape;
 import io.flotilla.sim.Stage;
@@ -271,14 +275,13 @@ class LoopsTest {
         fleet.crash(3);
         fleet.stage.runFor(15_000);
 
-        assertThat(fleet.host(1).health().problems())
-                .satisfiesExactly(
-                        host -> assertThat(host).startsWith("host h3 is not connected"),
-                        host -> assertThat(host).startsWith("host h4 is not connected"),
-                        replicas -> assertThat(replicas)
-                                .startsWith("[1:1] replica 3 on host h3 has not responded")
-                                .endsWith("(and 23 more like it: groups 2, 3, 4, 5, 6, …)"));
-        assertThat(fleet.host(1).info().groups())
-                .allMatch(group -> group.status().contains("has not responded"));
+        assertThat(ProblemSummary.of(fleet.host(1).health().problemValues()))
+                .extracting(Problem::kind, Problem::host)
+                .containsExactly(
+                        tuple(ProblemKind.PEER_DISCONNECTED, "h3"),
+                        tuple(ProblemKind.PEER_DISCONNECTED, "h4"),
+                        tuple(ProblemKind.MEMBER_SILENT, "h3"));
+        assertThat(fleet.host(1).health().problems()).hasSize(3);
+        assertThat(fleet.host(1).info().groups()).allMatch(group -> group.has(ProblemKind.MEMBER_SILENT));
     }
 }

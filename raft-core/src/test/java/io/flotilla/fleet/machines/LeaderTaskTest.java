@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
+import io.flotilla.ProblemKind;
 import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
 import io.flotilla.fleet.Alarms;
@@ -69,7 +70,8 @@ class LeaderTaskTest {
         alarms.failing = "start";
         transferTo(1);
         assertThat(alarms.calls("h1")).endsWith("start " + (term + 2), "stop " + (term + 2));
-        assertThat(fleet.host(1).status()).contains("quarantined", "onLeaderStart");
+        assertThat(fleet.host(1).health().problemsOf(ProblemKind.QUARANTINED)).isNotEmpty();
+        assertThat(fleet.host(1).status()).contains("onLeaderStart");
     }
 
     @Test
@@ -106,7 +108,7 @@ class LeaderTaskTest {
             fleet.until(() -> fleet.host(1).info(1).role().equals("installing"));
         };
         var unused = writeInTerm(1, term);
-        fleet.until(() -> fleet.host(1).status().contains("quarantined"));
+        fleet.until(() -> fleet.host(1).health().has(ProblemKind.QUARANTINED));
         fleet.stage.runFor(1_000);
         assertThat(fleet.host(1).status()).contains("injected");
         assertThat(alarms.calls("h1")).endsWith("stop " + term);

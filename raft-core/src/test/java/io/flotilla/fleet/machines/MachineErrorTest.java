@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import io.flotilla.FlotillaException;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.fleet.LogLines;
@@ -63,7 +64,8 @@ class MachineErrorTest {
                     .isInstanceOf(FlotillaException.Unavailable.class)
                     .hasRootCauseInstanceOf(StackOverflowError.class);
             solo.awaitStatus("state machine failed at or after index");
-            assertThat(solo.host.status()).contains("[1:1]").doesNotContain("is disabled:");
+            assertThat(solo.host.status()).contains("[1:1]");
+            assertThat(solo.host.health().live()).isTrue();
             assertThat(solo.host
                             .propose(2, PLAIN, SoloHost.TIMEOUT, Routing.FORWARD)
                             .join()
@@ -81,7 +83,7 @@ class MachineErrorTest {
             solo.start(1, Erring.factory()).start(2, Erring.factory());
             failure(solo.host.propose(1, ERROR, SoloHost.TIMEOUT, Routing.FORWARD));
             failure(solo.host.propose(2, ERROR, SoloHost.TIMEOUT, Routing.FORWARD));
-            solo.awaitStatus("[2:1] quarantined");
+            solo.awaitProblem(ProblemKind.QUARANTINED, 2);
             assertThat(log.troubles())
                     .extracting(ILoggingEvent::getFormattedMessage)
                     .satisfiesExactly(

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
@@ -76,11 +77,13 @@ class ResumeTest {
         sim.await(sim.host(1).groups().resume(1));
         sim.host(1).startReplica(1, FaultTest.onDisk(true, group -> {}));
         sim.stage.runFor(1_000);
-        assertThat(sim.host(1).status()).contains("[1:1] quarantined").contains("poison at");
+        assertThat(sim.host(1).health()).matches(found -> found.has(ProblemKind.QUARANTINED, 1));
+        assertThat(sim.host(1).status()).contains("poison at");
         sim.stage.crash("h1");
         sim.startHost(1, FaultTest.onDisk(false, group -> {}));
         sim.stage.runFor(1_000);
-        assertThat(sim.host(1).status()).contains("[1:1] quarantined").contains("poison at");
+        assertThat(sim.host(1).health()).matches(found -> found.has(ProblemKind.QUARANTINED, 1));
+        assertThat(sim.host(1).status()).contains("poison at");
     }
 
     /** Resumed for the next process, which has a machine that is mended. */
@@ -157,7 +160,7 @@ class ResumeTest {
         try (SoloHost solo = new SoloHost(EngineConfig.DEFAULT, null, older).start(1, poisoned)) {
             assertThat(solo.host.propose(1, new byte[] {'p'}, SoloHost.TIMEOUT, Routing.FORWARD))
                     .failsWithin(SoloHost.TIMEOUT);
-            solo.awaitStatus("quarantined");
+            solo.awaitProblem(ProblemKind.QUARANTINED);
             solo.host.groups().resume(1).join();
             assertThatThrownBy(() -> solo.host.startReplica(1, CounterMachine.factory()))
                     .isInstanceOf(FlotillaException.Unavailable.class)

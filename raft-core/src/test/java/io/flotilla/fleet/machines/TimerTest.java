@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.LogEntry;
+import io.flotilla.ProblemKind;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Alarms;
 import io.flotilla.fleet.Fleet;
@@ -110,13 +111,13 @@ class TimerTest {
     void deadlineThatNeverClearsIsPacedAndReported() {
         alarms.keepsDeadlines = true;
         alarms.set(0);
-        fleet.until(() -> fleet.host(1).status().contains("onTimer must remove"));
+        fleet.until(() -> fleet.host(1).health().has(ProblemKind.TIMER_REPEATS));
         long before = fleet.host(1).info(1).lastIndex();
         fleet.stage.runFor(2_000);
         assertThat(fleet.host(1).info(1).lastIndex() - before).isBetween(15L, 21L);
 
         alarms.keepsDeadlines = false;
-        fleet.until(() -> !fleet.host(1).status().contains("onTimer must remove"));
+        fleet.until(() -> !fleet.host(1).health().has(ProblemKind.TIMER_REPEATS));
     }
 
     @Test

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.ProblemKind;
 import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
@@ -45,8 +46,9 @@ class UserCodeTest {
         try (SoloHost solo = new SoloHost(ENGINE, null)) {
             solo.start(1, hangs.inMemory()).start(2, CounterMachine.factory());
             CompletableFuture<ProposalResult> hanging = solo.host.propose(1, HANG, SHORT, Routing.FORWARD);
-            solo.awaitStatus("STUCK: the state machine of [1:1]");
-            assertThat(solo.host.info(1).status()).startsWith("STUCK").contains("thread apply-");
+            solo.awaitProblem(ProblemKind.STUCK, 1);
+            assertThat(solo.host.info(1).problemsOf(ProblemKind.STUCK)).isNotEmpty();
+            assertThat(solo.host.info(1).status()).contains("apply-");
             assertThat(solo.host.info(2).status()).isEqualTo("ok");
             assertDeadline(hanging, Outcome.UNKNOWN);
             assertThatThrownBy(() -> solo.host.staleRead(1, "count"))
@@ -101,7 +103,7 @@ class UserCodeTest {
                             .join()
                             .value())
                     .isEqualTo(1);
-            solo.awaitStatus("thread read-0");
+            solo.awaitStatus("read-0");
             assertThat(solo.host.read(1, "count", SoloHost.TIMEOUT).join()).isEqualTo(1L);
             hangs.letGo();
         }
@@ -114,7 +116,7 @@ class UserCodeTest {
         try (SoloHost solo = new SoloHost(ENGINE, null)) {
             solo.start(1, hangs.inMemory());
             CompletableFuture<Object> hanging = solo.host.read(1, "hang", SoloHost.TIMEOUT);
-            solo.awaitStatus("STUCK");
+            solo.awaitProblem(ProblemKind.STUCK);
             CompletableFuture<Object> behind = solo.host.read(1, "count", SHORT);
             await().atMost(SoloHost.TIMEOUT).until(behind::isDone);
             assertDeadline(behind, Outcome.NOT_APPLIED);
@@ -130,7 +132,7 @@ class UserCodeTest {
         try (SoloHost solo = new SoloHost(ENGINE, null)) {
             solo.start(1, machine.inMemory());
             CompletableFuture<Object> hanging = solo.host.read(1, "hang", SoloHost.TIMEOUT);
-            solo.awaitStatus("STUCK");
+            solo.awaitProblem(ProblemKind.STUCK);
             CompletableFuture<Object> behind = solo.host.read(1, "count", SoloHost.TIMEOUT);
             CompletableFuture<ProposalResult> failing = solo.host.propose(1, FAIL, SoloHost.TIMEOUT, Routing.FORWARD);
             await().atMost(SoloHost.TIMEOUT).until(() -> solo.host.info(1).commitIndex() >= 3);
@@ -158,8 +160,8 @@ class UserCodeTest {
                 .start(2, lookups.inMemory());
         CompletableFuture<ProposalResult> hanging = solo.host.propose(1, HANG, SoloHost.TIMEOUT, Routing.FORWARD);
         CompletableFuture<Object> lookup = solo.host.read(2, "hang", SoloHost.TIMEOUT);
-        solo.awaitStatus("the state machine of [1:1]");
-        solo.awaitStatus("the state machine of [2:1]");
+        solo.awaitProblem(ProblemKind.STUCK, 1);
+        solo.awaitProblem(ProblemKind.STUCK, 2);
         CompletableFuture<Object> behind = solo.host.read(1, "count", SoloHost.TIMEOUT);
         solo.close();
         assertStopped(hanging);
@@ -209,7 +211,7 @@ class UserCodeTest {
                 .start(2, closes.inMemory());
         closes.whenClosed(fails::letGo);
         CompletableFuture<ProposalResult> update = solo.host.propose(1, FAIL, SoloHost.TIMEOUT, Routing.FORWARD);
-        solo.awaitStatus("STUCK");
+        solo.awaitProblem(ProblemKind.STUCK);
         solo.close();
         assertThat(update).isDone();
         assertMachineFailed(update);
@@ -241,8 +243,8 @@ class UserCodeTest {
             solo.start(1, updates.inMemory()).start(2, lookups.concurrent());
             CompletableFuture<ProposalResult> update = solo.host.propose(1, HANG, PATIENT, Routing.FORWARD);
             CompletableFuture<Object> lookup = solo.host.read(2, "hang", PATIENT);
-            solo.awaitStatus("the state machine of [1:1]");
-            solo.awaitStatus("a lookup of [2:1]");
+            solo.awaitProblem(ProblemKind.STUCK, 1);
+            solo.awaitProblem(ProblemKind.SLOW_CALLS, 2);
             CompletableFuture<?> first = solo.host.groups().stopReplica(1);
             CompletableFuture<?> second = solo.host.groups().stopReplica(2);
             await().atMost(SoloHost.TIMEOUT).until(() -> update.isDone() && lookup.isDone());
@@ -300,7 +302,7 @@ class UserCodeTest {
                     .succeedsWithin(SoloHost.TIMEOUT)
                     .isEqualTo(1L);
             assertThat(solo.host.transferLeadership(1, 7, SoloHost.TIMEOUT)).failsWithin(SoloHost.TIMEOUT);
-            assertThat(solo.host.status()).doesNotContain("is disabled");
+            assertThat(solo.host.health().live()).isTrue();
         }
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.CatchUpScenario;
@@ -47,7 +48,7 @@ class MembershipChangeTest {
         started();
         NodeHost fourth = join(4);
         CompletableFuture<?> ready = fourth.ready(1, TIMEOUT);
-        assertThat(fourth.status()).contains("group 1 has not added this host as a member yet");
+        assertThat(fourth.health()).matches(found -> found.has(ProblemKind.JOIN_PENDING, 1));
         Membership now = sim.await(sim.host(2).addMember(1, "h4", "h4:1", TIMEOUT));
         assertThat(now.voters().values()).containsExactly("h1", "h2", "h3", "h4");
         sim.await(ready);

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
+import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaRole;
 import io.flotilla.Routing;
 import io.flotilla.fleet.Fleet;
@@ -42,11 +43,11 @@ class WitnessTest {
         fleet.stage.runFor(5_000);
 
         assertThat(fleet.write(full).value()).isEqualTo(3);
-        assertThat(fleet.host(full).status().contains("single copy")).isEqualTo(lost != 3);
+        assertThat(fleet.host(full).health().has(ProblemKind.SINGLE_COPY)).isEqualTo(lost != 3);
 
         fleet.start(lost);
         assertThat(fleet.count(3 - full)).isEqualTo(3L);
-        fleet.until(() -> !fleet.host(full).status().contains("single copy")
+        fleet.until(() -> !fleet.host(full).health().has(ProblemKind.SINGLE_COPY)
                 && fleet.host(3).health().ready());
         assertThat(fleet.host(3).info(1).replicaRole()).isEqualTo(ReplicaRole.WITNESS);
         assertThat(fleet.disk("h3", 1).open()).isZero();

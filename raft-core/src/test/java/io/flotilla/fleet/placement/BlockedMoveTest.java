@@ -6,6 +6,8 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
@@ -203,7 +205,7 @@ class BlockedMoveTest {
                 .containsOnlyKeys(1L);
         fleet.stage.runFor(5000);
 
-        assertThat(host.health().problems()).anyMatch(line -> line.contains("group 1 could not be started"));
+        assertThat(host.health()).matches(found -> found.has(ProblemKind.START_FAILED, 1));
     }
 
     @Test
@@ -261,8 +263,10 @@ class BlockedMoveTest {
 
     private List<String> placementProblems() {
         return fleet.stage.hosts().values().stream()
-                .flatMap(host -> host.health().problems().stream())
-                .filter(line -> line.startsWith("placement"))
+                .flatMap(host -> host.health().problemValues().stream())
+                .filter(problem ->
+                        problem.kind() == ProblemKind.MOVE_BLOCKED || problem.kind() == ProblemKind.HOST_AVOIDED)
+                .map(Problem::text)
                 .toList();
     }
 

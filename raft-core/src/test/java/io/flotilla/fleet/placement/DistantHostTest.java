@@ -2,6 +2,7 @@ package io.flotilla.fleet.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.config.LeaderBalancing;
 import io.flotilla.fleet.Fleet;
@@ -36,7 +37,7 @@ class DistantHostTest {
         setDistance(40);
         write(20);
         assertThat(ledBy("h3")).containsExactly(1L);
-        assertThat(fleet.host(3).status()).contains("this host is slow");
+        assertThat(fleet.host(3).health().problemsOf(ProblemKind.HOST_SLOW)).isNotEmpty();
         assertThat(fleet.host(3).health().ready()).isTrue();
 
         long terms = terms();
@@ -51,7 +52,7 @@ class DistantHostTest {
         setDistance(0);
         fleet.stage.runFor(40_000);
         assertThat(ledBy("h3")).hasSize(2);
-        assertThat(fleet.host(3).status()).doesNotContain("slow");
+        assertThat(fleet.host(3).health().problemsOf(ProblemKind.HOST_SLOW)).isEmpty();
     }
 
     @Test
@@ -128,7 +129,7 @@ class DistantHostTest {
         start(false);
         setDistance(600);
         write(6);
-        assertThat(fleet.host(3).status()).contains("this host is slow");
+        assertThat(fleet.host(3).health().problemsOf(ProblemKind.HOST_SLOW)).isNotEmpty();
     }
 
     @Test
@@ -138,7 +139,7 @@ class DistantHostTest {
         fleet.stage.setDelays(100);
         write(30);
         assertThat(terms()).isEqualTo(terms);
-        assertThat(fleet.stage.hosts().values()).noneMatch(host -> host.status().contains("slow"));
+        assertThat(fleet.stage.hosts().values()).noneMatch(host -> host.health().has(ProblemKind.HOST_SLOW));
     }
 
     private void start(boolean placement) {

@@ -6,6 +6,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaRole;
 import io.flotilla.Routing;
 import io.flotilla.config.GroupConfig;
@@ -52,7 +53,8 @@ class PlacementFaultsTest {
             fleet.stage.runFor(100);
         }
         assertThat(fleet.host(3).health().ready()).isFalse();
-        assertThat(fleet.host(3).status()).contains("stalled");
+        assertThat(fleet.host(3).health().problemsOf(ProblemKind.LOG_STORE_STALLED))
+                .isNotEmpty();
 
         fleet.stage.hangStore("h3", false);
         fleet.until(() -> led(3) > 0 && fleet.host(3).health().ready());
@@ -63,7 +65,7 @@ class PlacementFaultsTest {
         fleet.failingToOpen.add("h4");
         fleet.await(fleet.host(1).groups().findLeader(1, TIMEOUT));
         var added = fleet.host(1).addMember(1, "h4", "", TIMEOUT);
-        fleet.until(() -> fleet.host(4).status().contains("group 1 could not be joined"));
+        fleet.until(() -> fleet.host(4).health().has(ProblemKind.JOIN_FAILED, 1));
         assertThat(fleet.host(4).status()).contains("too many open files");
 
         fleet.failingToOpen.clear();
@@ -77,7 +79,7 @@ class PlacementFaultsTest {
         configure(3, "h1", "h2", "h3");
         configure(3, "h1", "h2", "h4", "h5");
 
-        fleet.until(() -> fleet.host(1).status().contains("placement gives host h4 no new replicas"));
+        fleet.until(() -> fleet.host(1).health().has(ProblemKind.HOST_AVOIDED, "h4"));
         assertThat(fleet.host(1).status()).contains("too many open files");
         fleet.until(() -> !config().hosts().containsKey("h3"));
         assertThat(replicas(5)).isEqualTo(GROUPS);
@@ -138,7 +140,7 @@ class PlacementFaultsTest {
         fleet.create(100, 3);
         configure(3, "h1", "h2", "h4");
 
-        fleet.until(() -> fleet.host(1).status().contains("placement cannot move group 100: it is on leaving host h3"));
+        fleet.until(() -> fleet.host(1).health().has(ProblemKind.MOVE_BLOCKED, 100));
     }
 
     @Test
@@ -149,7 +151,8 @@ class PlacementFaultsTest {
         assertThat(host.groups().startAll(group -> fleet.factory("h2", group))).hasSize(GROUPS);
         fleet.stage.runFor(5000);
         assertThat(host.health().ready()).isFalse();
-        assertThat(host.status()).contains("group 1 could not be started", "too many open files");
+        assertThat(host.health()).matches(found -> found.has(ProblemKind.START_FAILED, 1));
+        assertThat(host.status()).contains("too many open files");
 
         fleet.failingToOpen.clear();
         assertThat(host.groups().startAll(group -> fleet.factory("h2", group))).isEmpty();

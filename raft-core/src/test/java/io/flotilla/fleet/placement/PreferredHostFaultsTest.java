@@ -5,6 +5,7 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static io.flotilla.statemachine.StateMachineKind.IN_MEMORY;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.config.LeaderBalancing;
 import io.flotilla.fleet.Fleet;
@@ -39,7 +40,7 @@ class PreferredHostFaultsTest {
         AtomicLong earlyBlockedMs = new AtomicLong();
         // The simulation continues inside the update, so for h3 that call hangs.
         fleet.disk("h3", 1).duringNextUpdate(() -> {
-            fleet.until(() -> fleet.host(3).info(1).status().startsWith("STUCK"));
+            fleet.until(() -> fleet.host(3).info(1).has(ProblemKind.STUCK));
             preferred = () -> Set.of("h3");
             // A balancer may try one transfer until h3's last announcement expires. That blocks for an election
             // timeout.

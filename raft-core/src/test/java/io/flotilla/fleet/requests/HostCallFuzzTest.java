@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.code_intelligence.jazzer.api.FuzzedDataProvider;
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import io.flotilla.FlotillaException;
+import io.flotilla.ProblemKind;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.List;
@@ -52,6 +53,7 @@ class HostCallFuzzTest {
                     .forEach(typed -> assertThat(fleet.await(typed)).isTrue());
         }
         assertThat(fleet.write(2).index()).isPositive();
-        assertThat(fleet.host(1).status()).doesNotContain("died");
+        assertThat(fleet.host(1).health().problemsOf(ProblemKind.THREAD_DIED)).isEmpty();
+        assertThat(fleet.host(1).health().problemsOf(ProblemKind.HOST_FAILED)).isEmpty();
     }
 }

@@ -11,6 +11,7 @@ import io.flotilla.GroupCodec;
 import io.flotilla.LogEntry;
 import io.flotilla.LogPosition;
 import io.flotilla.Outcome;
+import io.flotilla.ProblemKind;
 import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
 import io.flotilla.client.Session;
@@ -199,7 +200,7 @@ class LargeCommandsTest {
         fleet.crash(3);
         throwing.add("h2");
         CompletableFuture<ProposalResult> result = fleet.host(1).propose(1, LARGE, TIMEOUT, Routing.FORWARD);
-        fleet.until(() -> fleet.host(2).info(1).status().startsWith("quarantined"));
+        fleet.until(() -> fleet.host(2).info(1).has(ProblemKind.QUARANTINED));
         assertEchoed(fleet.await(result));
 
         throwing.clear();

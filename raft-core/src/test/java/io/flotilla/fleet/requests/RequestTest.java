@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
+import io.flotilla.ProblemKind;
 import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
@@ -208,7 +209,7 @@ class RequestTest {
         assertThat(pending).isDone();
         assertThat(sim.host(1).propose(1, new byte[1], Fleet.MEDIUM, Routing.FORWARD))
                 .isCompletedExceptionally();
-        assertThat(sim.host(1).status()).contains("closed");
+        assertThat(sim.host(1).health().problemsOf(ProblemKind.HOST_CLOSED)).isNotEmpty();
     }
 
     /** There is no other member whose leadership it could disturb. */

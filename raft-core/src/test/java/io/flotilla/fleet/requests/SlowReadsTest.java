@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.ClientAccess;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.sim.ClientProcess;
@@ -66,9 +67,8 @@ class SlowReadsTest {
         var read = reader.apply(LONG);
         fleet.stage.runFor(20_000);
 
-        assertThat(fleet.host(1).status())
-                .contains("a lookup of [1:1] has not returned")
-                .doesNotContain("STUCK");
+        assertThat(fleet.host(1).health().problemsOf(ProblemKind.STUCK)).isEmpty();
+        assertThat(fleet.host(1).health()).matches(found -> found.has(ProblemKind.SLOW_CALLS, 1));
         assertThat(fleet.host(1).health().ready()).isTrue();
         fleet.write(2);
         fleet.await(read);
@@ -235,11 +235,11 @@ class SlowReadsTest {
             fleet.stage.runFor(500);
         }
         fleet.stage.runFor(15_000);
-        assertThat(fleet.host(1).status()).doesNotContain("STUCK");
+        assertThat(fleet.host(1).health().problemsOf(ProblemKind.STUCK)).isEmpty();
 
         fleet.await(reader.apply(LONG));
 
-        assertThat(fleet.host(1).status()).contains("STUCK");
+        assertThat(fleet.host(1).health().problemsOf(ProblemKind.STUCK)).isNotEmpty();
         assertThat(lookups).hasSize(5).last().isNotEqualTo("h1");
     }
 
@@ -253,7 +253,7 @@ class SlowReadsTest {
             fleet.stage.runFor(1_000);
         }
 
-        assertThat(fleet.host(1).status()).contains("STUCK");
+        assertThat(fleet.host(1).health().problemsOf(ProblemKind.STUCK)).isNotEmpty();
         assertAnsweredByAnotherHost(reader.apply(LONG));
     }
 
@@ -406,7 +406,7 @@ class SlowReadsTest {
 
         while (!reads.isDone()) {
             fleet.await(fleet.host(1).propose(1, COMMAND, Duration.ofMillis(100), Routing.FORWARD));
-            assertThat(fleet.host(1).status()).doesNotContain("STUCK");
+            assertThat(fleet.host(1).health().problemsOf(ProblemKind.STUCK)).isEmpty();
             fleet.stage.runFor(200);
         }
 
@@ -434,8 +434,8 @@ class SlowReadsTest {
         fleet.stage.runFor(100);
         leaderLookupMs = 5;
 
-        fleet.until(() -> fleet.host(1).status().contains("has not returned"));
-        fleet.until(() -> !fleet.host(1).status().contains("has not returned"));
+        fleet.until(() -> fleet.host(1).health().has(ProblemKind.SLOW_CALLS));
+        fleet.until(() -> !fleet.host(1).health().has(ProblemKind.SLOW_CALLS));
 
         assertThat(reads).isNotDone();
     }
@@ -454,7 +454,7 @@ class SlowReadsTest {
                 .toArray(CompletableFuture<?>[]::new));
 
         while (!writes.isDone()) {
-            assertThat(fleet.host(1).status()).doesNotContain("STUCK");
+            assertThat(fleet.host(1).health().problemsOf(ProblemKind.STUCK)).isEmpty();
             fleet.stage.runFor(500);
         }
     }

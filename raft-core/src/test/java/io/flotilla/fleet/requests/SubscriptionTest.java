@@ -16,6 +16,7 @@ import io.flotilla.GroupInfo;
 import io.flotilla.LogEntry;
 import io.flotilla.LogPosition;
 import io.flotilla.Outcome;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
@@ -370,7 +371,7 @@ class SubscriptionTest {
             throw new IllegalStateException("expected by the test");
         });
         write(1, 1, 3);
-        fleet.until(() -> fleet.host(3).status().contains("quarantined"));
+        fleet.until(() -> fleet.host(3).health().has(ProblemKind.QUARANTINED));
     }
 
     @Test
@@ -418,7 +419,7 @@ class SubscriptionTest {
             throw new IllegalStateException("expected by the test");
         });
         fleet.host(1).groups().startReplica(1, fleet.factory("h1", 1));
-        fleet.until(() -> fleet.host(1).status().contains("quarantined"));
+        fleet.until(() -> fleet.host(1).health().has(ProblemKind.QUARANTINED));
         fleet.stage.heal();
         fleet.stage.runFor(1_000);
         fleet.await(fleet.host(1).groups().resume(1));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.CatchUpScenario;
 import io.flotilla.fleet.Fleet;
@@ -150,8 +151,10 @@ class CatchUpFaultsTest {
         CatchUpScenario late = behind(StateMachineKind.IN_MEMORY, CatchUpScenario.LARGE);
         late.stage.snapshots("h3").setFull(true);
         NodeHost third = late.thirdReturns();
-        late.await(() ->
-                third.status().contains("needs a snapshot; retrying the transfer: java.io.IOException: no space left"));
+        late.await(() -> third.health()
+                .problemsOf(ProblemKind.TRANSFER_FAILED)
+                .toString()
+                .contains("no space left"));
         late.stage.snapshots("h3").setFull(false);
         late.awaitCaughtUp(3);
     }
@@ -162,7 +165,7 @@ class CatchUpFaultsTest {
         CatchUpScenario late = behind(StateMachineKind.IN_MEMORY, 10);
         NodeHost third = late.thirdReturns();
         late.stage.hang("h3", FILES);
-        late.await(() -> third.status().contains("fetching a snapshot"));
+        late.await(() -> third.health().has(ProblemKind.FETCHING_SNAPSHOT));
         int before = late.machine(3).recoveries();
         late.stage.disk("h3").setFull(true);
         late.stage.hang("h3");
@@ -198,15 +201,15 @@ class CatchUpFaultsTest {
         late.machine(3).beforeRecovery = () -> {
             throw new IllegalStateException("not today");
         };
-        late.await(() -> third.status().contains("cannot recover from its snapshot")
-                && third.status().contains("not today"));
+        late.await(() ->
+                third.health().has(ProblemKind.RESTORE_FAILED) && third.status().contains("not today"));
         assertThat(third.info(1).role()).isEqualTo("installing");
         assertThatThrownBy(() -> third.staleRead(1, "count"))
                 .isInstanceOf(FlotillaException.Unavailable.class)
                 .hasMessageContaining("snapshot");
         late.machine(3).beforeRecovery = () -> {};
         late.awaitCaughtUp(3);
-        late.await(() -> !third.status().contains("snapshot"));
+        late.await(() -> SnapshotProblems.of(third).isEmpty());
     }
 
     @Test
@@ -271,7 +274,7 @@ class CatchUpFaultsTest {
         CatchUpScenario late = behind(StateMachineKind.ON_DISK, CatchUpScenario.LARGE);
         NodeHost third = late.thirdReturns();
         late.stage.hang("h3", FILES);
-        late.await(() -> third.status().contains("fetching a snapshot"));
+        late.await(() -> third.health().has(ProblemKind.FETCHING_SNAPSHOT));
         stopAndStart(late, third);
         late.stage.hang("h3", RECOVERIES);
         late.await(
@@ -321,7 +324,7 @@ class CatchUpFaultsTest {
         CatchUpScenario late = behind(StateMachineKind.IN_MEMORY, CatchUpScenario.LARGE);
         NodeHost third = late.thirdReturns();
         late.stage.hang("h3", FILES);
-        late.await(() -> third.status().contains("fetching a snapshot"));
+        late.await(() -> third.health().has(ProblemKind.FETCHING_SNAPSHOT));
         assertIsGoneWhenRemoved(late, third);
     }
 

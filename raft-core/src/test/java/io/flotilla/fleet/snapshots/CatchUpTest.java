@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.fleet.CatchUpScenario;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.statemachine.StateMachineKind;
@@ -48,7 +49,7 @@ class CatchUpTest {
         late.awaitCaughtUp(3);
         assertThat(late.info(3).firstIndex()).isGreaterThan(20);
         assertThat(late.stage.snapshots("h3").names()).hasSize(1);
-        late.await(() -> !late.host(3).status().contains("snapshot"));
+        late.await(() -> SnapshotProblems.of(late.host(3)).isEmpty());
         late.propose(3, 1);
         restart(late, 3);
         late.awaitCaughtUp(3);
@@ -81,7 +82,7 @@ class CatchUpTest {
         late.stage.hang("h3", "recovery-0", "recovery-1");
         late.await(
                 () -> third.info(1).role().equals("installing") && third.info(1).firstIndex() > 20);
-        assertThat(third.status()).contains("installing a snapshot up to index");
+        assertThat(third.health().problemsOf(ProblemKind.INSTALLING_SNAPSHOT)).isNotEmpty();
         assertThat(late.sim.failure(third.read(1, "count", Duration.ofSeconds(1))))
                 .isInstanceOf(FlotillaException.NoLeader.class);
         late.stage.crash("h" + leader);
@@ -133,7 +134,7 @@ class CatchUpTest {
         late.await(() -> late.info(forgetful).firstIndex() > 5);
         NodeHost third = late.thirdReturns();
         late.stage.hang("h3", "transfer-0", "transfer-1", "transfer-2");
-        late.await(() -> third.status().contains("fetching a snapshot"));
+        late.await(() -> third.health().has(ProblemKind.FETCHING_SNAPSHOT));
         late.sim.await(late.host(forgetful).transferLeadership(1, other, Fleet.LONG));
         late.awaitCaughtUp(3);
         late.propose(other, 5);

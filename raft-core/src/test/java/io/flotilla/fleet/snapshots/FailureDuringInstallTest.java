@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.EngineConfig;
@@ -68,7 +69,7 @@ class FailureDuringInstallTest {
 
         fleet.stage.hangStore("h3", true);
         fleet.start(2);
-        fleet.until(() -> fleet.host(3).status().contains("was rolled back"));
+        fleet.until(() -> fleet.host(3).health().has(ProblemKind.ROLLED_BACK));
         fleet.stage.runFor(20);
         fleet.stage.hangStore("h3", false);
         fleet.stage.runFor(1_000);
@@ -87,7 +88,7 @@ class FailureDuringInstallTest {
 
         fleet.stage.hang("h3", "log");
         fleet.start(2);
-        fleet.until(() -> third.status().contains("was rolled back"));
+        fleet.until(() -> third.health().has(ProblemKind.ROLLED_BACK));
         fleet.await(third.groups().stopReplica(1));
         assertThat(startThird(fleet)).isEmpty();
         fleet.stage.hang("h3");

@@ -4,6 +4,7 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static io.flotilla.statemachine.StateMachineKind.ON_DISK;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.fleet.Fleet;
@@ -87,7 +88,7 @@ class SlowReceiverTest {
         writeMs = 8_000;
         var added = fleet.host(1).addMember(1, "h2", "", HOUR);
         fleet.until(() -> !fleet.host(2).info().groups().isEmpty()
-                && fleet.host(2).status().contains("fetching"));
+                && fleet.host(2).health().has(ProblemKind.FETCHING_SNAPSHOT));
         long pinned = fleet.host(1).info(1).lastIndex();
         for (int second = 0; second < 100; second++) {
             fleet.write(1);
@@ -120,6 +121,6 @@ class SlowReceiverTest {
         }
 
         assertThat(fleet.host(2).info().logBudget().usedBytes()).isBetween(diskBytes / 2, diskBytes * 2 / 3);
-        assertThat(fleet.host(2).status()).contains("takes no more entries");
+        assertThat(fleet.host(2).health().problemsOf(ProblemKind.LOG_AT_LIMIT)).isNotEmpty();
     }
 }

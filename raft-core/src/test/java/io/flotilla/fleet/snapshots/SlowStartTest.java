@@ -4,6 +4,7 @@ import static io.flotilla.fleet.SoloHost.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.fleet.Fleet;
@@ -74,8 +75,8 @@ class SlowStartTest {
                             .join()
                             .value())
                     .isEqualTo(2);
-            solo.awaitStatus("group 1 has made no progress in restoring a snapshot");
-            solo.awaitStatus("group 2 has made no progress in restoring a snapshot");
+            solo.awaitProblem(ProblemKind.NO_PROGRESS, 1);
+            solo.awaitProblem(ProblemKind.NO_PROGRESS, 2);
             assertThat(failures).isNotDone();
         } finally {
             released.countDown();
@@ -83,7 +84,7 @@ class SlowStartTest {
 
         assertThat(failures).succeedsWithin(TIMEOUT).isEqualTo(Map.of());
         assertThat(solo.host.info().groups()).hasSize((int) GROUPS);
-        assertThat(solo.host.status()).doesNotContain("no progress");
+        assertThat(solo.host.health().problemsOf(ProblemKind.NO_PROGRESS)).isEmpty();
     }
 
     @Test

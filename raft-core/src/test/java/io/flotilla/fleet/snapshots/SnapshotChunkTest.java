@@ -89,7 +89,7 @@ class SnapshotChunkTest {
         assertRefused(ask(1, index + 1, checksum, 0), "is not currently offering this snapshot");
         assertRefused(ask(1, index, checksum, -1), "is not currently offering this snapshot");
         assertRefused(ask(1, index, checksum, Long.MAX_VALUE), "has rechecked its snapshot file");
-        assertThat(late.host(1).status()).doesNotContain("snapshot");
+        assertThat(SnapshotProblems.of(late.host(1))).isEmpty();
     }
 
     private static void assertRefused(HostResponse answer, String words) {

@@ -7,6 +7,7 @@ import static io.flotilla.statemachine.StateMachineKind.IN_MEMORY;
 import static io.flotilla.statemachine.StateMachineKind.ON_DISK;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.NodeHostConfig;
@@ -189,6 +190,6 @@ class SnapshotContainmentTest {
         }
 
         assertThat(fleet.host(3).info().logBudget().usedBytes()).isLessThan(1_000_000);
-        assertThat(fleet.host(3).status()).contains("[1:3]", "restor");
+        assertThat(fleet.host(3).health()).matches(found -> found.has(ProblemKind.NO_PROGRESS, 1));
     }
 }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaRole;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.HostCounter;
@@ -47,14 +48,16 @@ class SnapshotFailureTest {
             throw new OutOfMemoryError("Direct buffer memory");
         };
         assertSnapshotFails(fleet);
-        assertThat(fleet.host(1).health().problems())
-                .contains("[1:1] cannot take a snapshot: java.lang.OutOfMemoryError: Direct buffer memory");
+        assertThat(fleet.host(1).health().problemsOf(ProblemKind.SNAPSHOT_FAILED))
+                .singleElement()
+                .asString()
+                .contains(" java.lang.OutOfMemoryError: Direct buffer memory");
         assertThat(fleet.write(1).value()).isEqualTo(2);
 
         fleet.disk("h1", 1).beforeSave = (files, stop) -> {};
         fleet.await(fleet.host(1).snapshot(1, TIMEOUT));
 
-        assertThat(fleet.host(1).status()).doesNotContain("snapshot");
+        assertThat(SnapshotProblems.of(fleet.host(1))).isEmpty();
     }
 
     @ParameterizedTest
@@ -123,7 +126,7 @@ class SnapshotFailureTest {
         assertThat(fleet.host(1).status()).contains("[1:1] has a missing or damaged snapshot", "no space left");
 
         fleet.stage.snapshots("h1").setFull(false);
-        fleet.until(() -> !fleet.host(1).status().contains("snapshot"));
+        fleet.until(() -> SnapshotProblems.of(fleet.host(1)).isEmpty());
 
         fleet.restart(1);
         assertThat(fleet.count(1)).isEqualTo(1L);
@@ -150,7 +153,7 @@ class SnapshotFailureTest {
         }
         fleet.start(1);
         assertThat(fleet.count(1)).isEqualTo(1L);
-        assertThat(fleet.host(1).status()).doesNotContain("snapshot");
+        assertThat(SnapshotProblems.of(fleet.host(1))).isEmpty();
     }
 
     @Test
@@ -166,7 +169,7 @@ class SnapshotFailureTest {
         assertThat(files(fleet, 1)).isEmpty();
         fleet.host(1).groups().startReplica(1, fleet.factory("h1", 1));
         assertThat(fleet.count(1)).isEqualTo(1L);
-        assertThat(fleet.host(1).status()).doesNotContain("snapshot");
+        assertThat(SnapshotProblems.of(fleet.host(1))).isEmpty();
     }
 
     @Test

@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.SnapshotInfo;
 import io.flotilla.config.GroupConfig;
@@ -337,8 +338,10 @@ class SnapshotTest {
         start(2, HostCounter.fresh(IN_MEMORY, NOTHING));
         propose(1, 1);
         assertFailsWith(FlotillaException.SnapshotFailed.class, "a bug");
-        assertThat(host.health().problems())
-                .contains("[1:1] cannot take a snapshot: java.lang.IllegalStateException: a bug");
+        assertThat(host.health().problemsOf(ProblemKind.SNAPSHOT_FAILED))
+                .singleElement()
+                .asString()
+                .contains(" java.lang.IllegalStateException: a bug");
         propose(1, 1);
         propose(2, 1);
         save(2);

@@ -3,6 +3,7 @@ package io.flotilla.fleet.snapshots;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.SnapshotLimits;
@@ -44,7 +45,7 @@ class SnapshotTransferTest {
         NodeHost third = fetching();
         long before = length(); // of its own
         late.stage.partition(FOUNDERS, List.of("h3"));
-        late.await(() -> third.status().contains("needs a snapshot; retrying the transfer"));
+        late.await(() -> third.health().has(ProblemKind.TRANSFER_FAILED));
         assertThat(disk.written() - before).isBetween(1L, length() - 1);
         late.stage.runFor(5_000);
         late.stage.heal();
@@ -154,7 +155,10 @@ class SnapshotTransferTest {
         NodeHost third = late.thirdReturns();
         late.await(() -> disk.unfinished() == 1);
         FOUNDERS.forEach(host -> late.stage.setDelay(host, "h3", 11_000));
-        late.await(() -> third.status().contains("needs a snapshot; retrying the transfer: a chunk was not received"));
+        late.await(() -> third.health()
+                .problemsOf(ProblemKind.TRANSFER_FAILED)
+                .toString()
+                .contains("a chunk was not received"));
         late.stage.runFor(30_000);
         late.stage.heal();
         late.awaitCaughtUp(3);

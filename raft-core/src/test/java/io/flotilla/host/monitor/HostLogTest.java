@@ -8,11 +8,14 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.flotilla.LeaderInfo;
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaRole;
 import io.flotilla.model.Membership;
 import io.flotilla.placement.Placement;
 import io.flotilla.replica.ReplicaPhase;
 import io.flotilla.replica.ReplicaStatus;
+import io.flotilla.replica.Symptom;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -129,7 +132,13 @@ class HostLogTest {
             groups.put(
                     group,
                     new ReplicaStatus(
-                            members, 0, led, ReplicaPhase.RUNNING, ReplicaRole.FOLLOWER, "without a leader", false));
+                            members,
+                            0,
+                            led,
+                            ReplicaPhase.RUNNING,
+                            ReplicaRole.FOLLOWER,
+                            List.of(new Symptom(ProblemKind.NO_LEADER, "without a leader")),
+                            false));
         }
         return groups;
     }

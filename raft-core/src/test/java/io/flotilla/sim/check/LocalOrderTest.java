@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.GroupInfo;
 import io.flotilla.LeaderInfo;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.model.Membership;
 import io.flotilla.sim.Quiet;
 import io.flotilla.sim.Setting;
@@ -14,6 +16,7 @@ import io.flotilla.sim.World;
 import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** {@link LocalOrder}: the status that a replica reports. */
@@ -24,7 +27,7 @@ class LocalOrderTest {
     private final FactsDriver tap = FactsDriver.led();
     private final ReplicaFacts replica = tap.group.replica(1);
 
-    private static GroupInfo info(long first, long applied, long commit, long last, String status) {
+    private static GroupInfo info(long first, long applied, long commit, long last, ProblemKind... kinds) {
         return new GroupInfo(
                 1,
                 1,
@@ -36,12 +39,13 @@ class LocalOrderTest {
                 commit,
                 applied,
                 first,
-                status,
-                Collections.emptySortedMap());
+                "any text",
+                Collections.emptySortedMap(),
+                Stream.of(kinds).map(kind -> Problem.of(kind, "any text")).toList());
     }
 
     private void says(long first, long applied, long commit, long last) {
-        LocalOrder.judge(tap.world, replica, info(first, applied, commit, last, "ok"), false);
+        LocalOrder.judge(tap.world, replica, info(first, applied, commit, last), false);
     }
 
     @Test
@@ -88,10 +92,10 @@ class LocalOrderTest {
 
     @Test
     void replicaFailureWithoutAFaultIsDetected() {
-        LocalOrder.judge(tap.world, replica, info(1, 1, 1, 1, "failed: a reason"), true);
+        LocalOrder.judge(tap.world, replica, info(1, 1, 1, 1, ProblemKind.REPLICA_FAILED), true);
         breaks(
                 Invariant.STAYS_UP,
                 "a replica failed for no reason",
-                () -> LocalOrder.judge(tap.world, replica, info(1, 1, 1, 1, "failed: a reason"), false));
+                () -> LocalOrder.judge(tap.world, replica, info(1, 1, 1, 1, ProblemKind.REPLICA_FAILED), false));
     }
 }

@@ -3,6 +3,7 @@ package io.flotilla.sim.fleet;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaRole;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
@@ -170,7 +171,8 @@ final class FleetHost implements Caller {
         }
         if (application.build < cluster.highestRequestedVersion
                 && runningNode().info().groups().stream()
-                        .anyMatch(info -> info.status().contains("requires application version"))) {
+                        .anyMatch(info ->
+                                info.replicaRole() == ReplicaRole.WAITING && info.has(ProblemKind.NEEDS_UPGRADE))) {
             cluster.reach("replica waits for an upgrade");
         }
     }

@@ -2,6 +2,7 @@ package io.flotilla.sim.fleet;
 
 import io.flotilla.GroupInfo;
 import io.flotilla.HostHealth;
+import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaRole;
 import io.flotilla.config.LeaderBalancing;
 import io.flotilla.placement.PlacementConfig;
@@ -79,8 +80,7 @@ final class ImpairedHost {
     private static boolean isLagging(FleetHost host) {
         return host.isUp()
                 && host.runningNode().info().groups().stream()
-                        .anyMatch(info -> info.role().equals("installing")
-                                || info.status().contains("the state machine is behind"));
+                        .anyMatch(info -> info.role().equals("installing") || info.has(ProblemKind.APPLY_BEHIND));
     }
 
     /** Otherwise the victim stays ready, so that an overload cannot make all hosts unready. */
@@ -103,7 +103,7 @@ final class ImpairedHost {
             return;
         }
         long deadlineMs = cluster.nowMs() + MOVE_MS;
-        while (!victim.runningNode().status().contains("this host is slow")
+        while (!victim.runningNode().health().has(ProblemKind.HOST_SLOW)
                 || groups.stream().anyMatch(this::mustMove)) {
             cluster.require(
                     cluster.nowMs() < deadlineMs,

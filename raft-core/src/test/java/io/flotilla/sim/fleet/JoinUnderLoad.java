@@ -1,6 +1,7 @@
 package io.flotilla.sim.fleet;
 
 import io.flotilla.GroupInfo;
+import io.flotilla.ProblemKind;
 import io.flotilla.sim.Setting;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.statemachine.StateMachineKind;
@@ -101,6 +102,6 @@ final class JoinUnderLoad {
     private boolean reportsSmallBudget() {
         return cluster.settings.engine().logBudgetBytes() > 0
                 && cluster.hosts.stream()
-                        .anyMatch(host -> host.runningNode().status().contains("exceeded the log budget"));
+                        .anyMatch(host -> host.runningNode().health().has(ProblemKind.TRANSFER_OVER_BUDGET));
     }
 }

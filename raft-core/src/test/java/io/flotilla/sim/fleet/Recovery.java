@@ -3,6 +3,7 @@ package io.flotilla.sim.fleet;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.GroupState;
+import io.flotilla.ProblemKind;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
@@ -148,8 +149,7 @@ final class Recovery {
 
     private boolean reportsFailedSnapshot() {
         return cluster.hosts.stream()
-                .flatMap(host -> host.runningNode().health().problems().stream())
-                .anyMatch(problem -> problem.contains("cannot take a snapshot:"));
+                .anyMatch(host -> host.runningNode().health().has(ProblemKind.SNAPSHOT_FAILED));
     }
 
     /** The time that placement needs to move each of its groups once, if it runs one move at a time. */

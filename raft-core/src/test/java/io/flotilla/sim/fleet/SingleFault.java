@@ -1,6 +1,8 @@
 package io.flotilla.sim.fleet;
 
 import io.flotilla.HostHealth;
+import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.sim.check.Invariant;
 import java.time.Duration;
@@ -192,11 +194,7 @@ final class SingleFault {
         cluster.stage.runFor(1000);
         long refusedAtMs = victim.application.firstRefusalMs;
         if (refusedAtMs >= 0 && !refusalReported) {
-            String reason = kind == Kind.FAILS_TO_OPEN
-                    ? Application.OPEN_FAILURE
-                    : kind == Kind.FAILS_TO_RESTORE ? Application.RESTORE_FAILURE : "could not join it";
-            refusalReported = cluster.hosts.stream()
-                    .anyMatch(host -> host.runningNode().status().contains(reason));
+            refusalReported = cluster.hosts.stream().anyMatch(host -> reportsRefusal(host.runningNode()));
             cluster.require(
                     refusalReported || cluster.nowMs() < refusedAtMs + 30_000,
                     Invariant.HONEST_HEALTH,
@@ -230,13 +228,21 @@ final class SingleFault {
         }
     }
 
+    private boolean reportsRefusal(NodeHost host) {
+        return switch (kind) {
+            case FAILS_TO_OPEN -> host.status().contains(Application.OPEN_FAILURE);
+            case FAILS_TO_RESTORE -> host.status().contains(Application.RESTORE_FAILURE);
+            default -> host.health().has(ProblemKind.HOST_AVOIDED);
+        };
+    }
+
     private void requireVictimReported() {
         boolean serves = probes.stream().noneMatch(probe -> probe.group.copies.on(victim.id) != null);
         if ((kind == Kind.ISOLATED || kind == Kind.STALLED_DISK) && !serves) {
             HostHealth health = victim.runningNode().health();
-            String reason = kind == Kind.ISOLATED ? "not connected" : "stalled";
+            ProblemKind reason = kind == Kind.ISOLATED ? ProblemKind.PEER_DISCONNECTED : ProblemKind.LOG_STORE_STALLED;
             cluster.require(
-                    !health.ready() && health.problems().stream().anyMatch(line -> line.contains(reason)),
+                    !health.ready() && health.has(reason),
                     Invariant.HONEST_HEALTH,
                     () -> victim + " has " + kind + ", but reports " + health);
         }

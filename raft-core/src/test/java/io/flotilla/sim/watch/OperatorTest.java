@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.sim.Quiet;
 import io.flotilla.sim.Setting;
@@ -53,7 +54,7 @@ class OperatorTest {
         host.machines().failNextUpdate(GROUP, RESTART_NS);
         new Clients(world, workload, 1).call(workload.probe(world, GROUP), host, () -> {});
         world.runFor(RESTART_NS / 4);
-        assertThat(node().info(GROUP).status()).startsWith("quarantined");
+        assertThat(node().info(GROUP).problemsOf(ProblemKind.QUARANTINED)).isNotEmpty();
     }
 
     private void assertNoticed(Invariant invariant, String words) {

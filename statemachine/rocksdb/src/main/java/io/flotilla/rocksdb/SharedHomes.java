@@ -61,6 +61,11 @@ final class SharedHomes implements SharedStore {
                 .toList();
     }
 
+    @Override
+    public boolean needsRestart() {
+        return database.probe.refusal() != null || files.damage.needsRestart();
+    }
+
     private final class Home implements StateHome {
         private final long groupId;
         private final long replicaId;

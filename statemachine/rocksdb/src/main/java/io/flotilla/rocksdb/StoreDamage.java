@@ -4,6 +4,7 @@ import io.flotilla.statemachine.directory.ReplicaDirectory;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -103,13 +104,24 @@ final class StoreDamage {
                         + " (first finding: " + found + ")";
     }
 
+    boolean needsRestart() {
+        return finding != null && otherStep() == null;
+    }
+
     private String nextStep() {
+        String reason = obstacle;
+        return Objects.requireNonNullElse(
+                otherStep(),
+                (reason == null ? "" : reason + ", and ") + "restart the process, which checks and repairs the store");
+    }
+
+    /** The next step, unless that is a restart. */
+    private @Nullable String otherStep() {
         if (inCatalog && checked) {
             return "its catalog cannot be read; " + Failures.REPLACE_STORE;
         }
         List<Long> groups = unreadable.values().stream().distinct().sorted().toList();
-        String reason = obstacle;
-        if (lacksSpace && (!groups.isEmpty() || reason != null)) {
+        if (lacksSpace && (!groups.isEmpty() || obstacle != null)) {
             return "it frees no space, and its repair needs more. Enlarge the disk, or replace the store: "
                     + Failures.REPLACE_STORE;
         } else if (!inCatalog && !groups.isEmpty()) {
@@ -120,6 +132,6 @@ final class StoreDamage {
                             ? ". Restore or destroy a group that has no sound copy"
                             : ". If a group has no sound copy, a restart checks the store");
         }
-        return (reason == null ? "" : reason + ", and ") + "restart the process, which checks and repairs the store";
+        return null;
     }
 }

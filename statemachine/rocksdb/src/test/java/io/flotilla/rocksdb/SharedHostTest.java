@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.ProblemKind;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.LogLines;
@@ -201,13 +202,18 @@ class SharedHostTest {
         switchStore("h3");
         hosts.start("h3");
         hosts.stage.runFor(6_000);
-        assertThat(problems("h3").toString()).doesNotContain("owns the directory");
+        assertThat(hosts.host("h3").health().problemsOf(ProblemKind.UNOWNED_DIRECTORY))
+                .isEmpty();
 
         hosts.await(hosts.host("h3").groups().rebuild(1, TIMEOUT));
         hosts.kill("h3");
         hosts.start("h3");
 
-        hosts.until(() -> problems("h3").toString().contains("owns the directory " + left));
+        hosts.until(() -> hosts.host("h3")
+                .health()
+                .problemsOf(ProblemKind.UNOWNED_DIRECTORY)
+                .toString()
+                .contains(left.toString()));
         Directories.delete(left);
         hosts.until(() -> problems("h3").isEmpty());
     }
@@ -321,7 +327,8 @@ class SharedHostTest {
         assertThatThrownBy(() -> hosts.read("h1", 1)).hasStackTraceContaining("is damaged");
 
         hosts.until(() -> hosts.host("h2").leader(2).replicaId() > 1);
-        assertThat(problems("h1").toString()).contains("restart the process");
+        assertThat(hosts.host("h1").health().problemsOf(ProblemKind.STORE_NEEDS_RESTART))
+                .isNotEmpty();
         assertThat(hosts.await(hosts.host("h2").checkStop(TIMEOUT)))
                 .as("the store takes writes, so its voter counts")
                 .doesNotContainKey(2L);
@@ -330,8 +337,7 @@ class SharedHostTest {
         hosts.kill("h1");
         hosts.start("h1");
         assertThat(problems("h1").toString()).contains("its catalog cannot be read");
-        assertThat(problems("h1"))
-                .filteredOn(line -> line.startsWith("the store in"))
+        assertThat(hosts.host("h1").health().problemsOf(ProblemKind.STORE_DAMAGED))
                 .singleElement()
                 .asString()
                 .contains("move the directory all-groups off its disk");

@@ -3,6 +3,7 @@ package io.flotilla.rocksdb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.ProblemKind;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.placement.Placement;
@@ -78,8 +79,10 @@ class SharedRecoveryTest {
             hosts.store("h1").reclaim();
             hosts.runUntil(() -> false, 10_000);
 
-            assertThat(hosts.host("h1").health().problems())
-                    .filteredOn(line -> line.contains("damaged"))
+            assertThat(hosts.host("h1").health().problemValues())
+                    .filteredOn(problem -> Set.of(
+                                    ProblemKind.DAMAGED, ProblemKind.STORE_DAMAGED, ProblemKind.STORE_NEEDS_RESTART)
+                            .contains(problem.kind()))
                     .hasSize(1);
         }
     }
@@ -118,7 +121,8 @@ class SharedRecoveryTest {
             hosts.read("h1", 3);
             hosts.await(hosts.host("h2").transferLeadership(3, sound, SharedStage.TIMEOUT));
             hosts.await(hosts.host("h1").groups().rebuild(2, SharedStage.TIMEOUT));
-            assertThat(hosts.problems("h1").toString()).contains("restart the process");
+            assertThat(hosts.host("h1").health().problemsOf(ProblemKind.STORE_NEEDS_RESTART))
+                    .isNotEmpty();
             hosts.kill("h1");
             assertThat(hosts.start("h1")).isEmpty();
 
@@ -200,7 +204,11 @@ class SharedRecoveryTest {
             hosts.write("h2", 3, "more=2");
             hosts.runUntil(() -> false, 60_000);
 
-            assertThat(hosts.problems("h1").toString()).contains("refuses all writes", "restart the process");
+            assertThat(hosts.host("h1")
+                            .health()
+                            .problemsOf(ProblemKind.STORE_NEEDS_RESTART)
+                            .toString())
+                    .contains("refuses all writes");
             assertThatThrownBy(() -> hosts.await(hosts.host("h1").groups().rebuild(3, SharedStage.TIMEOUT)))
                     .hasMessageContaining("cannot be rebuilt here");
             for (long group = 1; group <= 3; group++) {

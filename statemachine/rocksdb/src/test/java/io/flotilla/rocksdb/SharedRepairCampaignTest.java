@@ -6,6 +6,7 @@ import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.ProblemKind;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -82,7 +83,7 @@ class SharedRepairCampaignTest {
                 write();
                 hosts.runUntil(() -> false, random.nextInt(2_000));
                 String id = PLACED.get(random.nextInt(PLACED.size()));
-                if (hosts.problems(id).toString().contains("restart the process") || random.nextInt(40) == 0) {
+                if (hosts.host(id).health().has(ProblemKind.STORE_NEEDS_RESTART) || random.nextInt(40) == 0) {
                     hosts.cutPower(id, random);
                     hosts.start(id);
                 }

@@ -25,6 +25,9 @@ public interface SharedStore {
     @Nullable
     String refusal();
 
+    /** Whether the next step of its {@link #refusal} or its {@link #damage} is a restart of the process. */
+    boolean needsRestart();
+
     /** The free space that belongs to the store's ballast, and that no replica may use. Blocks. */
     long missingBallastBytes(long reserveBytes);
 

@@ -134,9 +134,8 @@ public final class DamageBench {
         while (!problems.isEmpty() && System.nanoTime() - startNs < LIMIT_NS) {
             problems = "";
             for (int host : HOSTS) {
-                String own = hosts.ask(host, "problems").failures().first();
-                problems += own;
-                if (own.contains("restart the process")) {
+                problems += hosts.ask(host, "problems").failures().first();
+                if (hosts.ask(host, "needs-restart").failures().count() > 0) {
                     hosts.ask(host, "drain");
                     hosts.stop(host);
                     long stoppedNs = System.nanoTime();

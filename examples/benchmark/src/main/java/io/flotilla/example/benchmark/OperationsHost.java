@@ -7,6 +7,7 @@ import io.flotilla.Groups;
 import io.flotilla.HostListener;
 import io.flotilla.LeaderInfo;
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.StateHash;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.model.MemberSpec;
@@ -161,6 +162,12 @@ public final class OperationsHost {
                 List<String> problems = host.health().problems();
                 failures = new Failures(problems.size(), String.join("\n", problems));
             }
+            case "needs-restart" ->
+                failures = new Failures(
+                        host.health()
+                                .problemsOf(ProblemKind.STORE_NEEDS_RESTART)
+                                .size(),
+                        "");
             case "replaced" ->
                 failures = new Failures(
                         host.info().groups().stream()

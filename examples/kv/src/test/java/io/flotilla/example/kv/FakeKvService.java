@@ -161,7 +161,7 @@ public final class FakeKvService implements KvService {
         Membership membership = Membership.ofVoters(new TreeMap<>(Map.of(1L, "n1", 2L, "n2", 3L, "n3")));
         LeaderInfo leader = new LeaderInfo(4, 2, "n2", 7);
         SortedMap<Long, Long> matched = new TreeMap<>(Map.of(1L, 11L, 2L, 12L));
-        return List.of(new GroupInfo(4, 2, membership, 1, "leader", leader, 12, 11, 10, 1, "ok", matched));
+        return List.of(new GroupInfo(4, 2, membership, 1, "leader", leader, 12, 11, 10, 1, "ok", matched, List.of()));
     }
 
     @Override

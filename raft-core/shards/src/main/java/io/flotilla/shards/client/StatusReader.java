@@ -1,5 +1,7 @@
 package io.flotilla.shards.client;
 
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.shards.ShardStatus;
 import io.flotilla.shards.format.BacklogQuery;
 import io.flotilla.shards.format.BusyKeys;
@@ -10,6 +12,7 @@ import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.Report;
 import io.flotilla.shards.format.ResizePlanner;
 import io.flotilla.shards.format.RowKeys;
+import io.flotilla.shards.format.ShardIds;
 import io.flotilla.shards.format.ShardMap;
 import io.flotilla.shards.format.ShardState;
 import io.flotilla.shards.format.ShardState.Role;
@@ -36,6 +39,7 @@ public final class StatusReader {
     private record Answer(
             @Nullable ShardState state,
             long bytes,
+            ProblemKind kind,
             String problem,
             ShardStatus.@Nullable Hidden hidden,
             boolean usesMessages,
@@ -55,15 +59,17 @@ public final class StatusReader {
                                     ? new Answer(
                                             ShardState.decode(report.state()),
                                             report.bytes(),
+                                            report.obstacleKind(),
                                             report.obstacle(),
                                             report.hidden(),
                                             report.usesMessages(),
-                                            report.warnings().stream()
+                                            report.allWarnings().stream()
                                                     .map(line -> "group " + id + ": " + line)
                                                     .toList())
                                     : new Answer(
                                             null,
                                             -1,
+                                            ProblemKind.SHARD_UNAVAILABLE,
                                             "it does not answer: " + Failures.describe(failure),
                                             null,
                                             false,
@@ -83,7 +89,7 @@ public final class StatusReader {
 
     /** Asks as {@code flotilla events} does, so a caller that is no administrator learns no key. */
     private static CompletableFuture<Report> withBusyKeys(ShardCalls calls, long group, Report report) {
-        if (report.warnings().stream().noneMatch(BusyKeys::isWarning)) {
+        if (report.busy().isEmpty()) {
             return CompletableFuture.completedFuture(report);
         }
         return calls.query(group, new BacklogQuery(new byte[0], 1, "", true).encode())
@@ -98,10 +104,10 @@ public final class StatusReader {
                         report.obstacle(),
                         report.hidden(),
                         report.usesMessages(),
-                        report.warnings().stream()
-                                .flatMap(line ->
-                                        BusyKeys.isWarning(line) && !named.isEmpty() ? named.stream() : Stream.of(line))
-                                .toList()));
+                        Stream.concat(report.warnings().stream(), named.stream())
+                                .toList(),
+                        report.obstacleKind(),
+                        named.isEmpty() ? report.busy() : ""));
     }
 
     private static List<Long> largeHashes(Collection<Answer> answers) {
@@ -150,7 +156,7 @@ public final class StatusReader {
     }
 
     private static ShardStatus build(
-            ShardMap map, List<String> problems, Map<Long, Answer> answers, List<String> large) {
+            ShardMap map, List<Problem> problems, Map<Long, Answer> answers, List<String> large) {
         List<ShardStatus.Group> groups = new ArrayList<>();
         boolean settled = map.isSettled();
         for (Map.Entry<Long, Answer> each : answers.entrySet()) {
@@ -164,12 +170,15 @@ public final class StatusReader {
                     each.getValue().bytes,
                     each.getValue().hidden));
             if (state != null && !state.isReconciled()) {
-                problems.add("group " + id + " was repaired or restored, and serves nothing until it is reconciled");
+                problems.add(Problem.ofGroup(
+                        ProblemKind.RECONCILING,
+                        id,
+                        "group " + id + " was repaired or restored, and serves nothing until it is reconciled"));
             }
             // The map was read first, so a group with a higher number shows that it is out of date.
             settled &= state != null && state.isReconciled() && state.move <= map.number;
             if (!each.getValue().problem.isEmpty()) {
-                problems.add("group " + id + ": " + each.getValue().problem);
+                problems.add(Problem.ofGroup(each.getValue().kind, id, "group " + id + ": " + each.getValue().problem));
             }
         }
         ShardMap.Move move = map.move;
@@ -191,8 +200,9 @@ public final class StatusReader {
                                                 - move.range().from())),
                 map.leftBehind,
                 map.lost(),
-                problems,
-                warningsOf(answers.values(), large));
+                problems.stream().map(Problem::text).toList(),
+                warningsOf(answers.values(), large),
+                problems);
     }
 
     public static String describeLarge(long count) {
@@ -223,25 +233,33 @@ public final class StatusReader {
         return warnings;
     }
 
-    private static List<String> problemsOf(ShardMap map, String obstacle, List<String> tooLarge) {
-        List<String> problems = new ArrayList<>();
+    private static List<Problem> problemsOf(ShardMap map, String obstacle, List<String> tooLarge) {
+        List<Problem> problems = new ArrayList<>();
         if (!map.lost().isEmpty()) {
             problems.add(
-                    map.lost().size()
-                            + " ranges have no replica on the known servers; start any other server that may have one, restore a backup, or accept the loss");
+                    Problem.of(
+                            ProblemKind.DATA_LOST,
+                            map.lost().size()
+                                    + " ranges have no replica on the known servers; start any other server that may have one, restore a backup, or accept the loss"));
         }
         if (map.needsReconciliation()) {
-            problems.add("the groups are being reconciled, which needs all of them");
+            problems.add(
+                    Problem.of(ProblemKind.RECONCILING, "the groups are being reconciled, which needs all of them"));
         }
         if (map.suspension != 0 && !map.isSettled()) {
-            problems.add("the moves wait until a backup ends; if it was interrupted, they continue within a minute");
+            problems.add(Problem.of(
+                    ProblemKind.MOVES_SUSPENDED,
+                    "the moves wait until a backup ends; if it was interrupted, they continue within a minute"));
         }
         if (!map.leftBehind.isEmpty()) {
-            problems.add(map.leftBehind.size() + " partitions are too large to move; shrink them, and resize again"
-                    + listOf(tooLarge, map.leftBehind.size()));
+            problems.add(Problem.of(
+                    ProblemKind.KEYS_TOO_LARGE,
+                    map.leftBehind.size() + " partitions are too large to move; shrink them, and resize again"
+                            + listOf(tooLarge, map.leftBehind.size())));
         }
         if (!obstacle.isEmpty()) {
-            problems.add("the map's leader waits: " + obstacle);
+            problems.add(Problem.ofGroup(
+                    ProblemKind.SHARD_WORK_WAITS, ShardIds.MAP_GROUP, "the map's leader waits: " + obstacle));
         }
         return problems;
     }

@@ -9,19 +9,15 @@ import java.util.Arrays;
  * The keys are items of its backlog, for administrators. They have the kind {@code SLOW}.
  */
 public final class BusyKeys {
-    private static final String WARNING_START = "it is busy: ";
+
     private static final byte[] NAME = "busy".getBytes(UTF_8);
     private static final byte[] NOTHING = {};
 
     private BusyKeys() {}
 
     public static String warning(int keys, long percent) {
-        return WARNING_START + (keys == 1 ? "one key takes " : keys + " keys take ") + percent
+        return "it is busy: " + (keys == 1 ? "one key takes " : keys + " keys take ") + percent
                 + " % of the time of its calls; flotilla events names " + (keys == 1 ? "it" : "them");
-    }
-
-    public static boolean isWarning(String line) {
-        return line.startsWith(WARNING_START);
     }
 
     public static ShardItem item(byte[] key, long ageMs, String note) {

@@ -1,7 +1,10 @@
 package io.flotilla.shards.format;
 
+import io.flotilla.ProblemKind;
 import io.flotilla.shards.ShardStatus;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param hidden null unless the group has enabled its {@link Features}
  * @param usesMessages whether the group has ever sent or received a message
  * @param warnings the faults that delay only some keys
+ * @param obstacleKind the kind of {@code obstacle}
+ * @param busy the warning of {@link BusyKeys}; empty for none. On the wire, it is the last of the warnings
  */
 @SuppressWarnings("ArrayRecordComponent") // instances are never compared
 public record Report(
@@ -22,8 +27,21 @@ public record Report(
         String obstacle,
         ShardStatus.@Nullable Hidden hidden,
         boolean usesMessages,
-        List<String> warnings) {
+        List<String> warnings,
+        ProblemKind obstacleKind,
+        String busy) {
     private static final int FORMAT = 1;
+
+    /** For a group that is not busy, and waits at most for its own work. */
+    public Report(
+            byte[] state,
+            long bytes,
+            String obstacle,
+            ShardStatus.@Nullable Hidden hidden,
+            boolean usesMessages,
+            List<String> warnings) {
+        this(state, bytes, obstacle, hidden, usesMessages, warnings, ProblemKind.SHARD_WORK_WAITS, "");
+    }
 
     public static Report decode(byte[] encoded) {
         Wire.Reader in = new Wire.Reader(encoded);
@@ -48,13 +66,36 @@ public record Report(
                 in.number(),
                 in.number(),
                 in.number());
-        return new Report(
-                state,
-                bytes,
-                obstacle,
-                hidden,
-                in.flag(),
-                Stream.generate(in::text).limit(in.count()).toList());
+        boolean usesMessages = in.flag();
+        List<String> warnings =
+                new ArrayList<>(Stream.generate(in::text).limit(in.count()).toList());
+        boolean hasKinds = in.hasMore();
+        ProblemKind kind = hasKinds ? kindOf(in.text()) : ProblemKind.SHARD_WORK_WAITS;
+        int busyAt = !hasKinds ? findBusyOfOldPeer(warnings) : in.flag() ? warnings.size() - 1 : -1;
+        String busy = busyAt < 0 ? "" : warnings.remove(busyAt);
+        return new Report(state, bytes, obstacle, hidden, usesMessages, List.copyOf(warnings), kind, busy);
+    }
+
+    private static ProblemKind kindOf(String name) {
+        return Stream.of(ProblemKind.values())
+                .filter(kind -> kind.name().equals(name))
+                .findFirst()
+                .orElse(ProblemKind.UNKNOWN);
+    }
+
+    /** A server of release 0.12 marks that warning only by its words. */
+    private static int findBusyOfOldPeer(List<String> warnings) {
+        return IntStream.range(0, warnings.size())
+                .filter(i -> warnings.get(i).startsWith("it is busy: "))
+                .findFirst()
+                .orElse(-1);
+    }
+
+    /** The warnings, and then that of a busy group. */
+    public List<String> allWarnings() {
+        return busy.isEmpty()
+                ? warnings
+                : Stream.concat(warnings.stream(), Stream.of(busy)).toList();
     }
 
     public byte[] encode() {
@@ -62,10 +103,14 @@ public record Report(
         if (hidden != null) {
             out.number(hidden.timers()).number(hidden.events()).number(hidden.requestIds());
             out.number(hidden.terms()).number(hidden.bytes());
-            if (usesMessages || !warnings.isEmpty()) {
+            boolean hasKinds = obstacleKind != ProblemKind.SHARD_WORK_WAITS || !busy.isEmpty();
+            if (usesMessages || !warnings.isEmpty() || hasKinds) {
                 out.number(hidden.messages()).number(hidden.messageIds()).number(hidden.returnedMessages());
-                out.flag(usesMessages).number(warnings.size());
-                warnings.forEach(out::text);
+                out.flag(usesMessages).number(allWarnings().size());
+                allWarnings().forEach(out::text);
+            }
+            if (hasKinds) {
+                out.text(obstacleKind.name()).flag(!busy.isEmpty());
             }
         }
         return out.toBytes();

@@ -2,6 +2,8 @@ package io.flotilla.shards.host;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaRole;
 import io.flotilla.shards.PartitionMachine;
 import io.flotilla.shards.ShardStatus.Range;
@@ -116,37 +118,47 @@ public final class ShardHealth {
         return lines;
     }
 
-    public List<String> problems() {
-        List<String> lines = new ArrayList<>();
+    public List<Problem> problems() {
+        List<Problem> problems = new ArrayList<>();
         localMap().ifPresent(map -> {
             if (map.needsSurvivors() && map.survivors.hostIds().isEmpty()) {
-                lines.add(
-                        "the repaired shards serve nothing until their survivors are named; see flotilla shards --survivors");
+                problems.add(
+                        Problem.of(
+                                ProblemKind.RECOVERY_PENDING,
+                                "the repaired shards serve nothing until their survivors are named; see flotilla shards --survivors"));
             } else if (map.isInFirstReconciliation()) {
-                lines.add("the first shards are being created; if this lasts, see flotilla shards");
+                problems.add(Problem.of(
+                        ProblemKind.RECONCILING,
+                        "the first shards are being created; if this lasts, see flotilla shards"));
             } else if (map.needsReconciliation()) {
-                lines.add("the shards are being reconciled; if this lasts, see flotilla shards");
+                problems.add(Problem.of(
+                        ProblemKind.RECONCILING,
+                        "the shards are being reconciled; if this lasts, see flotilla shards"));
             } else if (!map.lost().isEmpty()) {
-                lines.add("the shards have lost keys; see flotilla shards");
+                problems.add(Problem.of(ProblemKind.DATA_LOST, "the shards have lost keys; see flotilla shards"));
             }
         });
         tasks.forEach((group, task) -> {
             String obstacle = task.obstacleFor(STALLED_MS);
             if (!obstacle.isEmpty()) {
-                lines.add("the work of group " + group + " on the shards waits: " + obstacle);
+                problems.add(Problem.ofGroup(
+                        ProblemKind.SHARD_WORK_WAITS,
+                        group,
+                        "the work of group " + group + " on the shards waits: " + obstacle));
             }
         });
         shards.forEach((group, all) -> Stream.of(
-                        all.adoption().obstacleFor(STALLED_MS),
-                        all.wrongBuild().problem(),
-                        all.events().problem(),
-                        all.messages().problem())
-                .filter(line -> !line.isEmpty())
-                .forEach(line -> lines.add("group " + group + ": " + line)));
+                        Problem.of(ProblemKind.SHARD_WORK_WAITS, all.adoption().obstacleFor(STALLED_MS)),
+                        Problem.of(ProblemKind.WRONG_BUILD, all.wrongBuild().problem()),
+                        Problem.of(ProblemKind.EVENTS_WAIT, all.events().problem()),
+                        Problem.of(ProblemKind.MESSAGES_WAIT, all.messages().problem()))
+                .filter(found -> !found.text().isEmpty())
+                .forEach(found ->
+                        problems.add(Problem.ofGroup(found.kind(), group, "group " + group + ": " + found.text()))));
         shards.values().stream() // all groups of a server share one instance
                 .findFirst()
-                .ifPresent(all -> lines.addAll(all.handlerHost().slowCalls().problems()));
-        return lines;
+                .ifPresent(all -> problems.addAll(all.handlerHost().slowCalls().problems()));
+        return problems;
     }
 
     public List<String> pendingWork() {

@@ -1,5 +1,7 @@
 package io.flotilla.shards.host;
 
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.shards.events.EventDelivery;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.Wire;
@@ -15,6 +17,7 @@ import io.flotilla.shards.partition.ParkedMessages;
 import io.flotilla.shards.recording.HandlerHost;
 import io.flotilla.shards.repair.GroupUpgrade;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** The tasks of a replica of a group with keys. */
@@ -154,10 +157,14 @@ public record ShardTasks(
     }
 
     @Override
-    public String obstacle() {
-        return Stream.of(moves.obstacle(), adoption.obstacle(), clock.obstacle(), events.problem(), messages.problem())
-                .filter(line -> !line.isEmpty())
-                .findFirst()
-                .orElse("");
+    public Optional<Problem> obstacle() {
+        return Stream.of(
+                        Problem.of(ProblemKind.SHARD_WORK_WAITS, moves.obstacle()),
+                        Problem.of(ProblemKind.SHARD_WORK_WAITS, adoption.obstacle()),
+                        Problem.of(ProblemKind.SHARD_WORK_WAITS, clock.obstacle()),
+                        Problem.of(ProblemKind.EVENTS_WAIT, events.problem()),
+                        Problem.of(ProblemKind.MESSAGES_WAIT, messages.problem()))
+                .filter(found -> !found.text().isEmpty())
+                .findFirst();
     }
 }

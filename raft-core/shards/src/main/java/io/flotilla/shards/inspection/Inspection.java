@@ -26,6 +26,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
@@ -207,7 +208,7 @@ public record Inspection(
                 .filter(slow -> Objects.requireNonNull(slow.ageMs()) < OLD_MS)
                 .ifPresent(slow -> lines.add(slow.note()));
         lines.replaceAll(line -> line + "; flotilla events names its key");
-        calls.busyWarning().ifPresent(lines::add);
+
         lines.addAll(HiddenTotals.read(store).postponed.warnings(store));
         List<byte[]> failed = RecordedTimers.failed(store, COUNTED_TIMERS);
         if (!failed.isEmpty()) {
@@ -371,5 +372,10 @@ public record Inspection(
             case HiddenKeys.RECEIPT -> ShardItem.Kind.MESSAGE_ID;
             default -> ShardItem.Kind.ROW;
         };
+    }
+
+    /** Says that a few keys keep the replica busy, without naming them. */
+    public Optional<String> busyWarning() {
+        return calls.busyWarning();
     }
 }

@@ -1,5 +1,6 @@
 package io.flotilla.shards.machine;
 
+import io.flotilla.Problem;
 import io.flotilla.shards.ShardScheduler;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.Wire;
@@ -8,6 +9,7 @@ import io.flotilla.shards.partition.ParkedMessages;
 import io.flotilla.shards.recording.HandlerHost;
 import io.flotilla.shards.recording.SlowCalls;
 import java.util.List;
+import java.util.Optional;
 
 /** The background work of a group's leader, as its state machine sees it. No method blocks. */
 public interface LeaderWork extends MeasuredWrites.Listener {
@@ -87,7 +89,7 @@ public interface LeaderWork extends MeasuredWrites.Listener {
     default void onFeaturesNeeded() {}
 
     /** What the work waits for; empty if it does not. */
-    default String obstacle() {
-        return "";
+    default Optional<Problem> obstacle() {
+        return Optional.empty();
     }
 }

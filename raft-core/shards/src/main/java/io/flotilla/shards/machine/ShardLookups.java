@@ -1,6 +1,8 @@
 package io.flotilla.shards.machine;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.shards.ShardStatus;
 import io.flotilla.shards.ShardStatus.Range;
@@ -36,6 +38,7 @@ import io.flotilla.shards.search.PageLookups;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,7 +83,10 @@ final class ShardLookups {
         } else if (query instanceof LargeKeys.Query sizes) {
             return sizes.run(store, machine.shared(store));
         } else if (query instanceof Inspection.Query) {
-            return query == Inspection.Query.OLDEST ? inspection(store).oldest() : warnings(store);
+            return query == Inspection.Query.OLDEST
+                    ? inspection(store).oldest()
+                    : Stream.concat(warnings(store).stream(), inspection(store).busyWarning().stream())
+                            .toList();
         }
         return answerBytes(new Wire.Reader(query instanceof byte[] bytes ? bytes : new byte[0]), store);
     }
@@ -249,13 +255,16 @@ final class ShardLookups {
         double scale = state.owned.sizeOf(Ranges.IN) / (double) Math.max(1, sampled);
         HiddenTotals totals = HiddenTotals.read(store);
         ShardStatus.Hidden hidden = totals.toStatus();
+        Problem obstacle = context.work().obstacle().orElse(Problem.of(ProblemKind.SHARD_WORK_WAITS, ""));
         return new Report(
                 state.encode(),
                 Math.max(hidden.bytes(), (long) (bytes * scale)),
-                context.work().obstacle(),
+                obstacle.text(),
                 state.hasFeatures() ? hidden : null,
                 totals.usesMessages,
-                warnings(store));
+                warnings(store),
+                obstacle.kind(),
+                inspection(store).busyWarning().orElse(""));
     }
 
     /** The warnings contain no application data. */

@@ -1,5 +1,7 @@
 package io.flotilla.shards.recording;
 
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.shards.ShardScheduler;
 import io.flotilla.shards.format.Threads;
 import java.nio.ByteBuffer;
@@ -90,18 +92,24 @@ public final class SlowCalls {
     }
 
     /** Names the keys that hang. */
-    public List<String> problems() {
+    public List<Problem> problems() {
         long nowMs = scheduler.nowMs();
-        List<String> lines = new ArrayList<>();
+        List<Problem> problems = new ArrayList<>();
         inOrder().stream()
                 .filter(call -> nowMs - call.startMs >= HUNG_MS)
                 .limit(MAX_NAMED)
-                .forEach(call -> lines.add("group " + call.group + ": " + describeHung(call, nowMs, false)));
-        if (!lines.isEmpty() || isShortOfThreads()) {
-            lines.add("slow handlers hold " + threads.get() + " of " + maxThreads
-                    + " threads; once they hold all, the next one stops its group. Fix the handlers, and restart");
+                .forEach(call -> problems.add(Problem.ofGroup(
+                        ProblemKind.HANDLER_HUNG,
+                        call.group,
+                        "group " + call.group + ": " + describeHung(call, nowMs, false))));
+        if (!problems.isEmpty() || isShortOfThreads()) {
+            problems.add(
+                    Problem.of(
+                            ProblemKind.SLOW_CALLS,
+                            "slow handlers hold " + threads.get() + " of " + maxThreads
+                                    + " threads; once they hold all, the next one stops its group. Fix the handlers, and restart"));
         }
-        return lines;
+        return problems;
     }
 
     Turn turnOf(byte[] key, boolean forQuery) {

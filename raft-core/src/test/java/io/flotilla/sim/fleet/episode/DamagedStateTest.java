@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.LeaderInfo;
+import io.flotilla.ProblemKind;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.statemachine.DamagedStateException;
 import io.flotilla.statemachine.StopSignal;
@@ -120,7 +121,7 @@ class DamagedStateTest {
         hosts.within(() -> hosts.votes("h4"), "h4 does not join");
 
         assertThat(hosts.scan("h4")).isTrue();
-        assertThat(hosts.host("h1").status()).contains("has a damaged state");
+        assertThat(hosts.host("h1").health().problemsOf(ProblemKind.DAMAGED)).isNotEmpty();
     }
 
     @Test
@@ -137,7 +138,7 @@ class DamagedStateTest {
         var unused = hosts.host("h1").addMember(GROUP, "h4", "", Episode.TIMEOUT);
         hosts.invariant = () -> assertThat(hosts.votes("h4")).isFalse();
 
-        hosts.within(() -> hosts.reports("h4", "has a damaged state"), "h4 does not verify its state");
+        hosts.within(() -> hosts.reports("h4", ProblemKind.DAMAGED), "h4 does not verify its state");
         hosts.writeFor(20_000);
     }
 

@@ -4,6 +4,7 @@ import static io.flotilla.sim.fleet.episode.DirectoryHosts.GROUP;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.sim.Stage;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.statemachine.directory.Directories;
@@ -164,8 +165,7 @@ final class DirectoryFaults {
         hosts.within(
                 () -> callHasEnded.getAsBoolean()
                         && Episode.HOSTS.stream()
-                                .allMatch(hostId -> hosts.host(hostId).health().problems().stream()
-                                        .noneMatch(problem -> problem.contains("rebuilt"))),
+                                .allMatch(hostId -> !hosts.host(hostId).health().has(ProblemKind.REBUILDING)),
                 "a rebuild does not end");
         loaded = false;
         hosts.within(() -> !writing, "a write does not end");

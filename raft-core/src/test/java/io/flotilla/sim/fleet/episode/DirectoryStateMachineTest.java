@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.ProblemKind;
 import io.flotilla.StoppedHost;
 import io.flotilla.client.SessionCommand;
 import io.flotilla.config.GroupConfig;
@@ -239,7 +240,8 @@ class DirectoryStateMachineTest {
 
         assertThat(hosts.checkpoints("h1")).hasSize(1);
         assertThat(hosts.checkpoints("h2")).isEmpty();
-        assertThat(hosts.host("h1").status()).doesNotContain("no progress");
+        assertThat(hosts.host("h1").health().problemsOf(ProblemKind.NO_PROGRESS))
+                .isEmpty();
         assertThat(hosts.count("h3")).isEqualTo(hosts.count("h1"));
     }
 

@@ -1,6 +1,7 @@
 package io.flotilla.sim.fleet.episode;
 
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.sim.Stage;
 import io.flotilla.sim.check.Invariant;
@@ -156,7 +157,7 @@ final class ForgottenPeers {
                     !host.addresses().containsKey(peer)
                             && !host.info().connections().containsKey(peer)
                             && !host.info().peers().containsKey(peer)
-                            && !host.status().contains("host " + peer),
+                            && !host.status().contains(peer),
                     () -> id + " still dials or reports " + peer + ": " + host.status());
         }
     }
@@ -175,8 +176,8 @@ final class ForgottenPeers {
         NodeHost returned = stage.start(LEAVER);
         episode.until(
                 () -> wiped
-                        ? stage.host("h1").status().contains("host h3 is refused")
-                        : returned.status().contains("was rolled back"),
+                        ? stage.host("h1").health().has(ProblemKind.PEER_REFUSED, "h3")
+                        : returned.health().has(ProblemKind.ROLLED_BACK),
                 "the lost store of a forgotten member is accepted");
         stage.crash(LEAVER);
         requireForgotten(LEAVER);

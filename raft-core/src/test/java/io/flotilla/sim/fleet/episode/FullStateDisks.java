@@ -5,6 +5,7 @@ import static io.flotilla.sim.fleet.episode.StateHosts.MEMBERS;
 import static io.flotilla.sim.fleet.episode.StateHosts.TABLE_BYTES;
 
 import io.flotilla.GroupInfo;
+import io.flotilla.ProblemKind;
 import io.flotilla.statemachine.StorageFullException;
 import io.flotilla.statemachine.testkit.fs.CrashFileSystem;
 import java.io.IOException;
@@ -83,7 +84,7 @@ final class FullStateDisks {
 
     private void pause() throws IOException {
         leave(RESERVE / 20);
-        hosts.within(() -> hosts.reports(victim, "paused"), "the replica does not pause");
+        hosts.within(() -> hosts.reports(victim, ProblemKind.PAUSED_FOR_SPACE), "the replica does not pause");
         hosts.writeFor(3_000);
         GroupInfo paused = info();
         long written = disk.writtenBytes();
@@ -109,7 +110,7 @@ final class FullStateDisks {
     private void failWrites() {
         disk.fillAfter(0);
         hosts.within(
-                () -> hosts.reports(victim, "restarts by itself") || hosts.reports(victim, "No space"),
+                () -> hosts.reports(victim, ProblemKind.QUARANTINED) || hosts.reports(victim, "No space"),
                 "the failure is not reported");
         hosts.writeFor(episode.numbers.pick(0, 5_000, 100_000));
     }

@@ -1,6 +1,7 @@
 package io.flotilla.sim.fleet.episode;
 
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.sim.check.Invariant;
 import java.time.Duration;
@@ -130,7 +131,10 @@ final class Neighbours {
                         .forEach(group -> load(timeout ->
                                 reads ? member.read(group, SMALL, timeout) : member.propose(group, SMALL, timeout))));
         requireHealthyGroupServes();
-        episode.until(() -> member.status().contains("slow calls of groups ["), "health names no slow group");
+        episode.until(
+                () -> member.health().problemsOf(ProblemKind.SLOW_CALLS).stream()
+                        .anyMatch(problem -> problem.group() == null),
+                "health names no slow group");
     }
 
     /** No group can be served here, but the deadlines still hold, even at a replica that is then stopped. */

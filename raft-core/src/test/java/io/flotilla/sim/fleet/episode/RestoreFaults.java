@@ -1,5 +1,6 @@
 package io.flotilla.sim.fleet.episode;
 
+import io.flotilla.ProblemKind;
 import io.flotilla.config.SnapshotLimits;
 import io.flotilla.sim.Stage;
 import io.flotilla.sim.check.Invariant;
@@ -156,7 +157,7 @@ final class RestoreFaults {
         require(
                 usedBytes > LOG_BUDGET_BYTES / 2 && usedBytes <= LOG_BUDGET_BYTES,
                 "h3 counts " + usedBytes + " bytes of log");
-        require(stage.host("h3").status().contains("takes no more entries"), "h3 does not report its limit");
+        require(stage.host("h3").health().has(ProblemKind.LOG_AT_LIMIT), "h3 does not report its limit");
     }
 
     private void requireQuorumWithH3() {

@@ -2,6 +2,7 @@ package io.flotilla.sim.fleet.episode;
 
 import io.flotilla.GroupInfo;
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaRole;
 import io.flotilla.Routing;
 import io.flotilla.engine.runtime.InternalLimits;
@@ -214,20 +215,25 @@ final class SnapshotFaults {
     }
 
     private void requireFaultReported() {
-        String problem = switch (kind) {
+        boolean restoreHangs = kind == Kind.RESTORES_HANG_IN_GROUPS || kind == Kind.RESTORES_HANG_ON_RECEIVER;
+        boolean hangs = restoreHangs || kind == Kind.SAVES_HANG_IN_GROUPS || kind == Kind.SAVES_HANG_ON_SENDER;
+        String cause = switch (kind) {
             case SAVES_THROW_IN_GROUPS, SAVES_THROW_ON_SENDER -> FragileMachine.SAVE_FAILURE;
-            case SAVES_HANG_IN_GROUPS, SAVES_HANG_ON_SENDER -> "has made no progress in saving a snapshot";
-            case RESTORES_HANG_IN_GROUPS, RESTORES_HANG_ON_RECEIVER -> "has made no progress in restoring a snapshot";
+
             case FULL_STORAGE_ON_SENDER, FULL_STORAGE_ON_RECEIVER -> "no space left";
             default -> "";
         };
-        String hostId = problem.contains("restoring") || kind.host.equals("h4") ? "h4" : "h1";
-        if (!problem.contains("progress") && hostId.equals("h1")) {
+        String hostId = restoreHangs || kind.host.equals("h4") ? "h4" : "h1";
+        if (!hangs && hostId.equals("h1")) {
             // The failure of a snapshot that nothing needs any more is not reported for ever.
             episode.await(host("h5").propose(HEALTHY.get(0), COMMAND, Episode.TIMEOUT, Routing.FORWARD));
             var unused = host("h1").snapshot(kind.host.isEmpty() ? affected.get(0) : HEALTHY.get(0), Episode.TIMEOUT);
         }
-        whileServing(() -> host(hostId).status().contains(problem), hostId + " does not report \"" + problem + "\"");
+        whileServing(
+                () -> hangs
+                        ? host(hostId).health().has(ProblemKind.NO_PROGRESS)
+                        : host(hostId).status().contains(cause),
+                hostId + " does not report " + kind);
     }
 
     /** Host h3 misses compacted entries, and returns when h2 fails. */

@@ -6,6 +6,7 @@ import static io.flotilla.sim.fleet.episode.StateHosts.TABLE_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.statemachine.StorageFullException;
 import java.io.IOException;
@@ -85,7 +86,7 @@ class SpacePauseTest {
         // The replica's own files fill the disk.
         Files.write(hosts.directory("h3").path().resolve("rows"), new byte[3 * RESERVE]);
         leave(RESERVE / 20, "h3");
-        hosts.within(() -> hosts.reports("h3", "paused"), "the replica does not pause");
+        hosts.within(() -> hosts.reports("h3", ProblemKind.PAUSED_FOR_SPACE), "the replica does not pause");
         assertThat(propose("h3")).isNull();
 
         episode.await(hosts.host("h3").groups().rebuild(GROUP, Episode.TIMEOUT));

@@ -7,6 +7,7 @@ import static io.flotilla.sim.fleet.episode.StateHosts.TABLE_BYTES;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaRole;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.statemachine.StopSignal;
@@ -35,7 +36,6 @@ final class StateDiskFaults {
     }
 
     private static final Duration REPLACE_AFTER = Duration.ofSeconds(15);
-    private static final String DAMAGED = "has a damaged state";
 
     private final StateHosts hosts;
     private final Episode episode;
@@ -92,7 +92,7 @@ final class StateDiskFaults {
         (count == 3 ? victims.subList(0, 1) : victims).forEach(this::discoverDamage);
         if (count == 3) {
             hosts.within(
-                    () -> MEMBERS.stream().allMatch(hostId -> hosts.reports(hostId, DAMAGED)),
+                    () -> MEMBERS.stream().allMatch(hostId -> hosts.reports(hostId, ProblemKind.DAMAGED)),
                     "the copies are not verified");
             hosts.writeFor(2 * REPLACE_AFTER.toMillis());
             hosts.require(damaged.equals(hosts.damagedDirectories()), "a replica was given up without a sound copy");
@@ -132,11 +132,11 @@ final class StateDiskFaults {
                 hosts.within(
                         () -> {
                             hosts.failureOf(host.groups().checkConsistency(GROUP, Episode.TIMEOUT));
-                            return hosts.reports(hostId, DAMAGED);
+                            return hosts.reports(hostId, ProblemKind.DAMAGED);
                         },
                         "a consistency check misses the damage");
         }
-        hosts.require(hosts.reports(hostId, DAMAGED), hostId + " does not report its damage");
+        hosts.require(hosts.reports(hostId, ProblemKind.DAMAGED), hostId + " does not report its damage");
     }
 
     /** The foreign state has the same ids, and an index that fits the log. */
@@ -173,12 +173,18 @@ final class StateDiskFaults {
 
     private void requireKept(String hostId, ReplicaDirectory former) throws IOException {
         hosts.within(() -> hosts.votes(hostId), hostId + " gets no new replica");
-        hosts.within(() -> hosts.reports(hostId, "owns the directory " + former.path()), "a directory is not reported");
+        hosts.within(
+                () -> hosts.host(hostId)
+                        .health()
+                        .problemsOf(ProblemKind.UNOWNED_DIRECTORY)
+                        .toString()
+                        .contains(former.path().toString()),
+                "a directory is not reported");
         hosts.require(
                 former.hasState() && hosts.host(hostId).info().state().unownedBytes() / TABLE_BYTES == 1,
                 "an unowned directory is gone, or has the wrong size");
         former.delete();
-        hosts.within(() -> !hosts.reports(hostId, "owns the directory"), "a deleted directory is reported");
+        hosts.within(() -> !hosts.reports(hostId, ProblemKind.UNOWNED_DIRECTORY), "a deleted directory is reported");
     }
 
     /** The replica only lacks space, so it must keep its id, also while it restarts after the disk has got room. */

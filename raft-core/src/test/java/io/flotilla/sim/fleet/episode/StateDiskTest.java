@@ -4,6 +4,7 @@ import static io.flotilla.sim.fleet.episode.StateHosts.GROUP;
 import static io.flotilla.sim.fleet.episode.StateHosts.TABLE_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.ProblemKind;
 import io.flotilla.StateInfo;
 import io.flotilla.StoppedHost;
 import io.flotilla.placement.PlacementConfig;
@@ -85,7 +86,10 @@ class StateDiskTest {
 
         assertThat(hosts.host("h4").info().groups()).isEmpty();
         assertThat(hosts.host("h4").info().state()).isEqualTo(new StateInfo(50_000, 100_000, 0, 0));
-        assertThat(hosts.host("h4").status()).contains("/state is low on space");
+        assertThat(hosts.host("h4").health().problemsOf(ProblemKind.STATE_DISK_LOW))
+                .singleElement()
+                .asString()
+                .contains("/state");
     }
 
     @Test
@@ -93,10 +97,10 @@ class StateDiskTest {
         String full = hosts.leader();
         fill(full, 2 * TABLE_BYTES, 100_000);
         hosts.addSpare();
-        hosts.within(() -> hosts.reports(full, "low on space"), "there is no warning");
+        hosts.within(() -> hosts.reports(full, ProblemKind.STATE_DISK_LOW), "there is no warning");
         hosts.configure(config -> config.withHost(full, new PlacementConfig.Host("", "", true)));
 
-        hosts.within(() -> hosts.votes("h4") && !hosts.reports(full, "low on space"), "the group stays");
+        hosts.within(() -> hosts.votes("h4") && !hosts.reports(full, ProblemKind.STATE_DISK_LOW), "the group stays");
     }
 
     @Test

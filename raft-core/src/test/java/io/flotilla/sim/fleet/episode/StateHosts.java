@@ -2,6 +2,7 @@ package io.flotilla.sim.fleet.episode;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaRole;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
@@ -180,8 +181,13 @@ final class StateHosts implements AutoCloseable {
         return host("h1").info(GROUP).leader().hostId();
     }
 
-    boolean reports(String hostId, String problem) {
-        return host(hostId).status().contains(problem);
+    boolean reports(String hostId, ProblemKind kind) {
+        return host(hostId).health().has(kind);
+    }
+
+    /** Whether a problem quotes this, such as a path or the message of an exception. */
+    boolean reports(String hostId, String cause) {
+        return host(hostId).status().contains(cause);
     }
 
     void writeFor(long ms) {

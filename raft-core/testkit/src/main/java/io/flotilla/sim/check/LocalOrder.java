@@ -3,6 +3,7 @@ package io.flotilla.sim.check;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.sim.SimHost;
 import io.flotilla.sim.World;
 
@@ -24,7 +25,7 @@ final class LocalOrder implements Checker.OnLook {
             return; // it was stopped with its last write in flight
         }
         if (info.replicaId() == replica.id) {
-            if (replica.witness && info.status().equals("starting")) {
+            if (replica.witness && info.has(ProblemKind.STARTING)) {
                 // An install restarts a replica. A full one reports that through its new state machine.
                 world.facts().onStart(group.id, replica.id);
             }
@@ -46,7 +47,7 @@ final class LocalOrder implements Checker.OnLook {
         }
         replica.seenCommit = info.commitIndex();
         replica.seenApplied = info.appliedIndex();
-        if (info.status().startsWith("failed") && !excused) {
+        if (info.has(ProblemKind.REPLICA_FAILED) && !excused) {
             throw world.violated(Invariant.STAYS_UP, "a replica failed for no reason: " + info);
         }
     }

@@ -1,5 +1,6 @@
 package io.flotilla.sim.liveness;
 
+import io.flotilla.ProblemKind;
 import io.flotilla.sim.Setting;
 import io.flotilla.sim.Shape;
 import io.flotilla.sim.SimHost;
@@ -36,7 +37,7 @@ final class StateMachineHangs implements LivenessScenario {
         phase.await(asked);
         phase.converge();
         world.expect(
-                !phase.nodeOf(host).info(group).status().startsWith("STUCK"),
+                !phase.nodeOf(host).info(group).has(ProblemKind.STUCK),
                 Invariant.BOUNDED,
                 host + " says that the machine of group " + group + " hangs, which has returned");
         if (world.numbers().chance(50)) {

@@ -65,7 +65,7 @@ final class Trio {
         leader().step(new LocalInput.Campaign(), NOW_NS);
         runUntilIdle();
         if (leader().role() != RoleKind.LEADER) {
-            throw new IllegalStateException("replica 1 should lead, but is " + leader().problem(NOW_NS));
+            throw new IllegalStateException("replica 1 should lead, but is " + leader().obstacles(NOW_NS));
         }
     }
 

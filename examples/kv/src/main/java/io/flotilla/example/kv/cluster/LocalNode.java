@@ -3,6 +3,7 @@ package io.flotilla.example.kv.cluster;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
+import io.flotilla.ProblemKind;
 import io.flotilla.example.kv.api.ClusterStatus;
 import io.flotilla.example.kv.api.HostPort;
 import io.flotilla.example.kv.api.NodeReport;
@@ -18,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
@@ -25,6 +27,9 @@ import java.util.function.Supplier;
 
 /** Describes this node to the others and to Prometheus, and drains it on request. Thread safe. */
 public final class LocalNode {
+    private static final Set<ProblemKind> OF_PLACEMENT =
+            Set.of(ProblemKind.MOVE_BLOCKED, ProblemKind.HOST_AVOIDED, ProblemKind.REGISTRY_BLOCKED);
+
     /** The size of the log store's write-ahead log, which compaction does not free. */
     private static final long FIXED_LOG_BYTES = 8 << 20;
 
@@ -147,9 +152,9 @@ public final class LocalNode {
         host.warnings()
                 .forEach(message ->
                         warn.accept(message, "replace the node's TLS files; they are reloaded without a restart"));
-        host.health().problems().stream()
-                .filter(problem -> problem.startsWith("placement "))
-                .forEach(problem -> warn.accept(problem, "fix the cause; placement then continues by itself"));
+        host.health().problemValues().stream()
+                .filter(problem -> OF_PLACEMENT.contains(problem.kind()))
+                .forEach(problem -> warn.accept(problem.text(), "fix the cause; placement then continues by itself"));
         return warnings;
     }
 }

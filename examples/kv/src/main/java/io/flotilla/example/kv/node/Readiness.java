@@ -4,6 +4,7 @@ import io.flotilla.GroupInfo;
 import io.flotilla.HostHealth;
 import io.flotilla.HostInfo;
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaRole;
 import io.flotilla.example.kv.cluster.KeyReads;
 import io.flotilla.example.kv.cluster.NodeCall.Empty;
@@ -227,9 +228,7 @@ public final class Readiness implements AutoCloseable {
     }
 
     private static boolean hasFullOrStalledDisk(HostHealth health) {
-        return health.problems().stream()
-                .anyMatch(
-                        problem -> problem.contains("is full") || problem.startsWith("the log store has not answered"));
+        return health.has(ProblemKind.LOG_STORE_FULL) || health.has(ProblemKind.LOG_STORE_STALLED);
     }
 
     /** Returns advice for the operator, with a trailing space; or an empty string. */
@@ -248,7 +247,7 @@ public final class Readiness implements AutoCloseable {
     private boolean isRefused() {
         HostHealth health = host.health();
         if (!health.live()) {
-            return health.problems().stream().anyMatch(problem -> problem.contains(LOST_STORE));
+            return health.has(ProblemKind.SECOND_CLUSTER);
         }
         return host.info().connections().values().stream()
                 .anyMatch(connection -> connection.lastProblem().contains("refused by ")

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
@@ -72,8 +73,8 @@ class WholeStackTest {
         hosts.remove("h3");
         Directories.remove(directory.resolve("h3"));
         start(3);
-        Awaitility.await().atMost(TIMEOUT).until(() -> host(1).status().contains("host h3 is refused"));
-        assertThat(host(3).status()).contains("waiting");
+        Awaitility.await().atMost(TIMEOUT).until(() -> host(1).health().has(ProblemKind.PEER_REFUSED, "h3"));
+        assertThat(host(3).health().problemsOf(ProblemKind.AWAITING_MEMBERS)).isNotEmpty();
         propose(1, "after");
         assertThat(host(2).read(1, "latest", TIMEOUT).join()).isEqualTo("after");
     }

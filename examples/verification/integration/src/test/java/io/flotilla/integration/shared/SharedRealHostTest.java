@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.flotilla.NodeHost;
 import io.flotilla.integration.shared.RealHosts.Rows;
+import io.flotilla.ProblemKind;
 import io.flotilla.rocksdb.RocksDbMetric;
 import io.flotilla.rocksdb.RocksDbStores;
 import io.flotilla.rocksdb.SharedRocksDb;
@@ -104,8 +105,7 @@ class SharedRealHostTest {
             hosts.awaitCompaction("b", 1);
 
             hosts.start("c", small);
-            await().atMost(TIMEOUT)
-                    .until(() -> hosts.host("c").health().problems().toString().contains("retrying"));
+            await().atMost(TIMEOUT).until(() -> hosts.host("c").health().has(ProblemKind.TRANSFER_FAILED));
 
             awaitWrite(hosts.host("c"), 2);
         }
@@ -139,11 +139,7 @@ class SharedRealHostTest {
                 limitFiles(disk, 10_000);
                 if (shared) {
                     await().atMost(Duration.ofSeconds(60))
-                            .until(() -> hosts.host("a")
-                                    .health()
-                                    .problems()
-                                    .toString()
-                                    .contains("restart the process"));
+                            .until(() -> hosts.host("a").health().has(ProblemKind.STORE_NEEDS_RESTART));
                     hosts.stop("a");
                     store.close();
                     try (SharedRocksDb reopened = SharedRocksDb.open(disk.path().resolve("shared"), MEMORY)) {

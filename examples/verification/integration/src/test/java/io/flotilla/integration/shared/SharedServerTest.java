@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.flotilla.ClusterClient;
 import io.flotilla.integration.shared.RealHosts.Rows;
+import io.flotilla.ProblemKind;
 import io.flotilla.rocksdb.RocksDbStores;
 import io.flotilla.rocksdb.SharedRocksDb;
 import io.flotilla.server.ClusterAdmin;
@@ -186,7 +187,8 @@ class SharedServerTest {
                         .handle((report, failure) -> true)
                         .join();
             }
-            return cluster.server(id).host().health().problems().toString().contains("is damaged");
+            var health = cluster.server(id).host().health();
+            return health.has(ProblemKind.STORE_DAMAGED) || health.has(ProblemKind.STORE_NEEDS_RESTART);
         });
     }
 

@@ -74,7 +74,7 @@ final class HungKey {
             }
             return true;
         } catch (CompletionException e) {
-            if (String.valueOf(e.getMessage()).contains("\"sleeper/hung\" has run for")) {
+            if (String.valueOf(e.getMessage()).contains("\"sleeper/hung\"")) {
                 wasNamed = true;
             }
             return false;

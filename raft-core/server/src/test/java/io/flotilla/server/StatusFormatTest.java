@@ -1,0 +1,35 @@
+package io.flotilla.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
+import org.junit.jupiter.api.Test;
+
+/** A status can come from a server of another release. */
+class StatusFormatTest {
+    private static final String REPORT = """
+        {"ready":true,"release":"any","problems":["one","two"],"warnings":["two"],"pendingWork":[]%s}""";
+
+    @Test
+    void statusOfTheLastReleaseHasProblemsWithoutAKind() {
+        ClusterStatus status = Json.decode("""
+        {"deployment":"d","answeredBy":"a","problems":["three"],"clusterId":"","systemGroups":[],"warnings":[],
+        "unknown":[],"servers":[{"id":"a","up":true,"report":%s}]}""".formatted(REPORT.formatted("")), ClusterStatus.class);
+
+        assertThat(status.problemValues()).containsExactly(Problem.of(ProblemKind.UNKNOWN, "three"));
+        assertThat(status.servers().getFirst().report().problemValues())
+                .containsExactly(Problem.of(ProblemKind.UNKNOWN, "one"), Problem.of(ProblemKind.WARNING, "two"));
+    }
+
+    @Test
+    void kindOfALaterReleaseIsUnknownAndKeepsItsFields() {
+        ClusterStatus.Report report = Json.decode(REPORT.formatted("""
+        ,"problemValues":[{"kind":"NEW_KIND","group":7,"host":"b","text":"one"},{"kind":"STUCK","text":"two"}]"""), ClusterStatus.Report.class);
+
+        assertThat(report.problemValues())
+                .containsExactly(
+                        new Problem(ProblemKind.UNKNOWN, 7L, null, "b", "one"), Problem.of(ProblemKind.STUCK, "two"));
+        assertThat(Json.decode(Json.encode(report), ClusterStatus.Report.class)).isEqualTo(report);
+    }
+}
