@@ -38,6 +38,8 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has a problem"
+          kinds: >-
+            {{ range printf "max_over_time(flotilla_server_has_problem{instance=%q}[2m]) > 0" $labels.instance | query }}{{ .Labels.kind }} {{ end }}
           remedy: flotilla status gives the reason and the remedy.
       - alert: FlotillaReplicasDiffer
         expr: flotilla_server_differing_groups > 0

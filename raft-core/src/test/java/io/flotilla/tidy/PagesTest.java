@@ -30,7 +30,7 @@ class PagesTest {
 
     /** The rows of a table whose first column quotes the product's messages. */
     private static final Pattern QUOTING_ROWS =
-            Pattern.compile("(?m)^\\| (?:The line says|Message|It reports|`status` reports) \\|.*\n.*\n((?:\\|.*\n)+)");
+            Pattern.compile("(?m)^\\| (?:The line says|Message|It reports) \\|.*\n.*\n((?:\\|.*\n)+)");
     /** Separates the literal parts of a quotation: a value, a further message, a remark, or an appended argument. */
     private static final Pattern GAP = Pattern.compile("\\.\\.\\.|[;`]|\\(.*\\)|(?<=has no room for)");
 
@@ -92,7 +92,7 @@ class PagesTest {
                 .map(String::strip)
                 .toList();
 
-        assertThat(quoted).contains("has accepted a connection, but sends nothing");
+        assertThat(quoted).contains("may have lost or repeated messages");
         assertThat(quoted.stream().filter(part -> !code.contains(part))).isEmpty();
     }
 

@@ -102,6 +102,10 @@ final class JoinUnderLoad {
     private boolean reportsSmallBudget() {
         return cluster.settings.engine().logBudgetBytes() > 0
                 && cluster.hosts.stream()
-                        .anyMatch(host -> host.runningNode().health().has(ProblemKind.TRANSFER_OVER_BUDGET));
+                        .anyMatch(host -> host.runningNode()
+                                .health()
+                                .problemsOf(ProblemKind.TRANSFER_OVER_BUDGET)
+                                .toString()
+                                .contains("logBudgetBytes"));
     }
 }

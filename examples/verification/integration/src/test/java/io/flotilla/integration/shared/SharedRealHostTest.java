@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.flotilla.NodeHost;
-import io.flotilla.integration.shared.RealHosts.Rows;
 import io.flotilla.ProblemKind;
+import io.flotilla.integration.shared.RealHosts.Rows;
 import io.flotilla.rocksdb.RocksDbMetric;
 import io.flotilla.rocksdb.RocksDbStores;
 import io.flotilla.rocksdb.SharedRocksDb;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.flotilla.ClusterClient;
-import io.flotilla.integration.shared.RealHosts.Rows;
 import io.flotilla.ProblemKind;
+import io.flotilla.integration.shared.RealHosts.Rows;
 import io.flotilla.rocksdb.RocksDbStores;
 import io.flotilla.rocksdb.SharedRocksDb;
 import io.flotilla.server.ClusterAdmin;
