@@ -16,9 +16,11 @@ import java.lang.reflect.Type;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -30,7 +32,7 @@ import picocli.CommandLine.Model.OptionSpec;
 /** Writes Markdown from the tool's own help, and from the Javadoc of settings, problems and JSON records. */
 final class ReferencePages {
     private static final Pattern JAVADOC = Pattern.compile("(?s)/\\*\\*(.*?)\\*/\\s*([^;{/]*)");
-    private static final Pattern KIND = Pattern.compile("(?s)// ([^\n]*)|/\\*\\*(.*?)\\*/\\s*([A-Z_]+)");
+
     private static final Pattern PAGE = Pattern.compile("`[a-z-]+/([a-z-]+)\\.md(?:#[0-9-]*([a-z-]+))?`");
     private static final Pattern SETTING = Pattern.compile("(`[a-z.]+`(?:(?:,| and) `[a-z.]+`)*): (.*)");
 
@@ -73,33 +75,29 @@ final class ReferencePages {
         return page.toString();
     }
 
-    /** One table for each line comment among the kinds. */
+    /** Kinds with the same remedy share a row. */
     static String problems() throws IOException {
-        StringBuilder page = new StringBuilder();
-        List<String> listed = new ArrayList<>();
+        Map<String, List<String>> byRemedy = new LinkedHashMap<>();
         String source = sourceOf(ProblemKind.class);
-        for (Matcher part = KIND.matcher(source.substring(source.indexOf("public enum"))); part.find(); ) {
-            if (part.group(1) != null) {
-                page.append("\n## ")
-                        .append(part.group(1))
-                        .append("\n\n| Kind | Meaning | Remedy |\n| --- | --- | --- |\n");
-                continue;
+        for (ProblemKind kind : ProblemKind.values()) {
+            Matcher remedy = Pattern.compile("Remedy:((?:[^*]|\\*(?!/))*+)\\*/\\s*" + kind + "\\b")
+                    .matcher(source);
+            if (!remedy.find()) {
+                throw new IllegalStateException("the Javadoc of " + kind + " needs a \"Remedy:\"");
             }
-            String[] cells = PAGE.matcher(markdown(part.group(2).replace("{@link #", "{@code ")))
-                    .replaceAll(link -> "["
-                            + Objects.requireNonNullElse(link.group(2), link.group(1))
-                                    .replace('-', ' ') + "](../" + link.group().replace("`", "") + ")")
-                    .split(" Remedy: ", -1);
-            if (cells.length != 2) {
-                throw new IllegalStateException(part.group(3) + " needs a meaning, and then \"Remedy:\"");
-            }
-            listed.add(part.group(3));
-            page.append(row("`" + part.group(3) + "`", cells[0], cells[1]));
+            byRemedy.computeIfAbsent(markdown(remedy.group(1)), any -> new ArrayList<>())
+                    .add("`" + kind + "`");
         }
-        if (listed.size() != ProblemKind.values().length) {
-            throw new IllegalStateException("every kind needs a Javadoc comment, but only these have one: " + listed);
-        }
+        StringBuilder page = new StringBuilder("\n| Kind | Remedy |\n| --- | --- |\n");
+        byRemedy.forEach((remedy, kinds) ->
+                page.append(row(String.join(", ", kinds), PAGE.matcher(remedy).replaceAll(ReferencePages::link))));
         return page.toString();
+    }
+
+    /** The link has the words of the section, or else those of the page. */
+    private static String link(MatchResult path) {
+        String words = Objects.requireNonNullElse(path.group(2), path.group(1)).replace('-', ' ');
+        return "[" + words + "](../" + path.group().replace("`", "") + ")";
     }
 
     static String json() throws IOException {

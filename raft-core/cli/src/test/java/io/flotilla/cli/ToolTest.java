@@ -206,6 +206,8 @@ class ToolTest {
 
             cluster.stop("b", "c");
             assertThat(run(1, "status")).contains("server b is down");
+            assertThat(run(1, "status", "--json"))
+                    .containsIgnoringWhitespaces("\"kind\": \"SERVER_DOWN\", \"host\": \"b\"");
             run(4, "check-stop", "b");
             assertThat(run(1, "check", "--timeout=1s")).contains("server b is down, so none");
             cluster.stop("a");

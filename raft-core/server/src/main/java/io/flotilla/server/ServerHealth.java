@@ -58,7 +58,7 @@ final class ServerHealth {
     // These belong to the logger's thread.
     private Set<LogKey> seen = Set.of();
     private final Set<LogKey> logged = new HashSet<>();
-    /** The kinds that the logger's last look has found. */
+    /** The kinds that {@link #get} has last found. The logger calls it regularly. */
     private volatile Set<ProblemKind> kinds = Set.of();
 
     ServerHealth(ServerParts server, ServerAgent agent, List<String> startWarnings, LongSupplier wallClockMs) {
@@ -99,6 +99,7 @@ final class ServerHealth {
                     ProblemKind.OUTDATED_DATA, "this server serves nothing: " + outdated)); // it causes the rest
         }
         problems = server.withNames(problems);
+        kinds = Set.copyOf(problems.stream().map(Problem::kind).toList());
         return new HostHealth(
                 host.live(),
                 stopped.isReady(host) && serves,
@@ -156,7 +157,7 @@ final class ServerHealth {
         Map<LogKey, String> now = new LinkedHashMap<>();
         try {
             List<Problem> problems = ProblemSummary.of(get().problemValues());
-            kinds = Set.copyOf(problems.stream().map(Problem::kind).toList());
+
             problems.forEach(problem -> now.putIfAbsent(LogKey.of(problem), "problem: " + problem.text()));
             warnings().forEach(text -> now.putIfAbsent(LogKey.ofText(null, text), "warning: " + text));
         } catch (RuntimeException e) {

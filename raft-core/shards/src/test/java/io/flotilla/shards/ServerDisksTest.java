@@ -213,7 +213,12 @@ class ServerDisksTest {
                                     .hasCauseInstanceOf(FlotillaException.Busy.class)
                                     .hasMessageContaining("flotilla open-reserve"));
                 });
-                awaitProblem(admin, "may refuse commands");
+                await().atMost(TIMEOUT)
+                        .until(() -> admin.status(TIMEOUT)
+                                .servers()
+                                .getFirst()
+                                .report()
+                                .has(ProblemKind.STATE_DISK_LOW));
                 assertThat(shards.read(KEY, KEY, TIMEOUT).join()).isEqualTo(KEY);
 
                 admin.openReserve("a", Duration.ofMinutes(10), TIMEOUT);

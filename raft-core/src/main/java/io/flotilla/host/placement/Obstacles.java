@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -242,9 +243,11 @@ final class Obstacles {
                     ? moveProblem(group, view)
                     : planned.contains(group.groupId()) ? null : unplannedMoveProblem(group, config, view);
             if (reason != null) {
-                problems.add(Problem.ofGroup(
+                problems.add(new Problem(
                         ProblemKind.MOVE_BLOCKED,
                         group.groupId(),
+                        null,
+                        group.isMoving() ? null : leavingHostOf(group, config).orElse(null),
                         "placement cannot move " + name(group) + ": " + reason));
             }
         }
@@ -267,10 +270,7 @@ final class Obstacles {
                 .sorted()
                 .toList();
         List<String> pin = config.pins().getOrDefault(group.groupId(), hosts);
-        String need = hosts.stream()
-                .filter(id ->
-                        config.hosts().containsKey(id) && config.hosts().get(id).leaving())
-                .findFirst()
+        String need = leavingHostOf(group, config)
                 .map(id -> "it is on leaving host " + id)
                 .orElse(pin.equals(hosts) ? null : "it is pinned to " + pin);
         if (need == null) {
@@ -294,6 +294,15 @@ final class Obstacles {
                 + (group.leader().isEmpty()
                         ? ", but has no leader"
                         : ", but these hosts take no replicas now: " + unable);
+    }
+
+    private static Optional<String> leavingHostOf(ClusterView.Group group, PlacementConfig config) {
+        return group.replicas().stream()
+                .map(ClusterView.Replica::hostId)
+                .sorted()
+                .filter(id ->
+                        config.hosts().containsKey(id) && config.hosts().get(id).leaving())
+                .findFirst();
     }
 
     private static String name(ClusterView.Group group) {

@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
@@ -101,7 +102,8 @@ class ReadinessTest {
                 .singleElement()
                 .asString()
                 .contains("maxMoves");
-        assertThat(fleet.host(1).status()).contains("group 1 has only 2 of 3 copies");
+        assertThat(fleet.host(1).health().problemsOf(ProblemKind.TOO_FEW_COPIES).toString())
+                .contains("2 of 3");
         fleet.stage.partition(List.of("h3"), List.of("h1", "h2", "h4"));
         fleet.restart(3);
         assertStaysUnready(3);
@@ -153,7 +155,9 @@ class ReadinessTest {
                         fleet.factory("h1", 2));
         fleet.await(fleet.host(1).ready(2, TIMEOUT));
 
-        assertThat(fleet.host(1).status()).contains("group 2 has only 1 of 3 copies");
+        assertThat(fleet.host(1).health().problemsOf(ProblemKind.TOO_FEW_COPIES))
+                .anyMatch(problem ->
+                        Objects.equals(problem.group(), 2L) && problem.text().contains("1 of 3"));
         assertThat(fleet.host(1).info().underReplicatedGroups()).isOne();
         fleet.until(() -> fleet.host(1).info().underReplicatedGroups() == 0, 60_000);
     }

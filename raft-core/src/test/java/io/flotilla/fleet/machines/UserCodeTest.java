@@ -53,7 +53,7 @@ class UserCodeTest {
             assertDeadline(hanging, Outcome.UNKNOWN);
             assertThatThrownBy(() -> solo.host.staleRead(1, "count"))
                     .isInstanceOf(FlotillaException.Unavailable.class)
-                    .hasMessageContaining("STUCK");
+                    .hasMessageContaining("apply-");
             for (int i = 1; i <= 50; i++) {
                 assertThat(solo.host
                                 .propose(2, PLAIN, SoloHost.TIMEOUT, Routing.FORWARD)

@@ -9,8 +9,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupState;
 import io.flotilla.Groups;
-import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
+import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.GroupConfig;
@@ -73,11 +74,15 @@ class GroupRegistryTest {
         return fleet.await(groups(1).state(group, TIMEOUT));
     }
 
-    private String statuses() {
+    private boolean reports(ProblemKind kind, long group) {
         return fleet.stage.hosts().values().stream()
-                .map(NodeHost::status)
-                .toList()
-                .toString();
+                .anyMatch(host -> host.health().has(kind, group));
+    }
+
+    private List<Problem> problems() {
+        return fleet.stage.hosts().values().stream()
+                .flatMap(host -> host.health().problemValues().stream())
+                .toList();
     }
 
     private long replicasOn(int host) {
@@ -128,7 +133,7 @@ class GroupRegistryTest {
         enable(config(3));
         fleet.failingToOpen.addAll(List.of("h1", "h2"));
         assertThatThrownBy(() -> fleet.await(groups(4).create(1, TIMEOUT))).hasMessageContaining("too many open files");
-        assertThat(statuses()).contains("placement cannot create group 1 yet");
+        assertThat(reports(ProblemKind.REGISTRY_BLOCKED, 1)).isTrue();
         assertThat(state(1)).isEqualTo(GroupState.CREATING);
         fleet.crash(4);
         for (int host = 1; host <= 3; host++) {
@@ -139,7 +144,9 @@ class GroupRegistryTest {
         fleet.stage.runFor(10_000);
 
         assertThat(state(1)).isEqualTo(GroupState.ACTIVE);
-        assertThat(statuses()).doesNotContain("placement cannot");
+        assertThat(problems())
+                .map(Problem::kind)
+                .doesNotContain(ProblemKind.REGISTRY_BLOCKED, ProblemKind.MOVE_BLOCKED);
         fleet.write(1);
     }
 
@@ -154,7 +161,7 @@ class GroupRegistryTest {
         fleet.stage.runFor(5_000);
 
         assertThat(state(1)).isEqualTo(GroupState.FAILED);
-        assertThat(statuses()).contains("destroy the group");
+        assertThat(problems().toString()).contains("destroy the group");
         fleet.assertFails(groups(1).create(1, TIMEOUT), FlotillaException.InvalidRequest.class, Outcome.NOT_APPLIED);
         fleet.crash(3);
         fleet.await(groups(1).destroy(1, TIMEOUT));
@@ -219,7 +226,7 @@ class GroupRegistryTest {
         fleet.crash(5);
         fleet.await(fleet.host(1).placement().update(config(5), TIMEOUT));
         assertThatThrownBy(() -> fleet.await(groups(1).create(1, TIMEOUT))).hasMessageContaining("must be up once");
-        assertThat(statuses()).contains("until hosts [h5]");
+        assertThat(problems().toString()).contains("until hosts [h5]");
 
         fleet.start(5);
         fleet.await(groups(1).create(1, TIMEOUT));
@@ -473,7 +480,7 @@ class GroupRegistryTest {
         importOffline(4, file);
         fleet.await(groups(1).forceDestroy(1, TIMEOUT));
         fleet.start(4);
-        fleet.until(() -> statuses().contains("cannot delete the destroyed group 1"));
+        fleet.until(() -> reports(ProblemKind.REGISTRY_BLOCKED, 1));
 
         fleet.await(groups(1).forceDestroy(1, TIMEOUT));
 
@@ -543,7 +550,7 @@ class GroupRegistryTest {
 
         assertThat(fleet.count(3)).isEqualTo(1L);
         assertThat(fleet.count(4)).isEqualTo(1L);
-        assertThat(statuses()).contains("conflicting group 1");
+        assertThat(reports(ProblemKind.CONFLICTING_GROUP, 1)).isTrue();
     }
 
     @Test

@@ -190,6 +190,6 @@ class SnapshotContainmentTest {
         }
 
         assertThat(fleet.host(3).info().logBudget().usedBytes()).isLessThan(1_000_000);
-        assertThat(fleet.host(3).health()).matches(found -> found.has(ProblemKind.NO_PROGRESS, 1));
+        assertThat(fleet.host(3).health()).matches(found -> found.has(ProblemKind.RESTORE_FAILED, 1));
     }
 }

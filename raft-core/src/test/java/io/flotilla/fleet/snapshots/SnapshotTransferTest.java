@@ -155,10 +155,7 @@ class SnapshotTransferTest {
         NodeHost third = late.thirdReturns();
         late.await(() -> disk.unfinished() == 1);
         FOUNDERS.forEach(host -> late.stage.setDelay(host, "h3", 11_000));
-        late.await(() -> third.health()
-                .problemsOf(ProblemKind.TRANSFER_FAILED)
-                .toString()
-                .contains("a chunk was not received"));
+        late.await(() -> third.health().has(ProblemKind.TRANSFER_FAILED));
         late.stage.runFor(30_000);
         late.stage.heal();
         late.awaitCaughtUp(3);

@@ -2,6 +2,7 @@ package io.flotilla.sim.fleet;
 
 import io.flotilla.GroupInfo;
 import io.flotilla.HostHealth;
+import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaRole;
 import io.flotilla.config.LeaderBalancing;
 import io.flotilla.model.Member;
@@ -215,28 +216,26 @@ final class Convergence {
     private @Nullable Problem healthProblem() {
         for (FleetHost host : cluster.hosts) {
             HostHealth health = host.runningNode().health();
-            if (!health.ready() || !health.problems().stream().allMatch(this::isExpected)) {
+            if (!health.ready() || !health.problemValues().stream().allMatch(this::isExpected)) {
                 return new Problem(Invariant.HONEST_HEALTH, host + " has converged, but reports " + health);
             }
         }
         return null;
     }
 
-    /** Whether a line describes a lasting condition that the operator has asked for. */
-    private boolean isExpected(String problem) {
-        for (GroupModel group : cluster.groups.values()) {
-            GroupInfo leader = cluster.leaderInfo(group);
-            if (leader != null
-                    && leader.membership().voters().size() == 1
-                    && problem.startsWith("[" + group.id + ":")
-                    && problem.contains("single copy")) {
-                return true;
-            }
-            if (!cluster.isManaged(group)
-                    && problem.startsWith("placement cannot move " + group + ": it is on leaving host")) {
-                return true;
-            }
+    /** Whether a problem is a lasting condition that the operator has asked for. */
+    private boolean isExpected(io.flotilla.Problem problem) {
+        GroupModel group = problem.group() == null ? null : cluster.groups.get(problem.group());
+        if (group == null) {
+            return false;
+        } else if (problem.kind() == ProblemKind.MOVE_BLOCKED) {
+            return !cluster.isManaged(group) && problem.host() != null; // it is on that leaving host
         }
-        return false;
+        // A single copy brings the rest of its leader's status into health.
+        GroupInfo leader = cluster.leaderInfo(group);
+        return leader != null
+                && leader.membership().voters().size() == 1
+                && leader.has(ProblemKind.SINGLE_COPY)
+                && leader.has(problem.kind());
     }
 }

@@ -116,7 +116,7 @@ class KvNodeTest {
         quarantine(1, 1);
         try (KvNode node = KvNode.start(config())) {
             Awaitility.await().atMost(Duration.ofSeconds(20)).until(() -> served(node) >= 2);
-            assertThat(send(node, "GET", "/readyz")).contains("quarantined", "a test said so");
+            assertThat(send(node, "GET", "/readyz")).contains("a test said so");
             assertThat(send(node, "POST", "/raft/resume?group=0")).contains("is not quarantined");
 
             assertThat(send(node, "POST", "/raft/resume?group=1")).contains("OK");

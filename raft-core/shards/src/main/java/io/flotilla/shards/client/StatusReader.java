@@ -258,8 +258,12 @@ public final class StatusReader {
                             + listOf(tooLarge, map.leftBehind.size())));
         }
         if (!obstacle.isEmpty()) {
+            boolean awaitsNames =
+                    map.needsSurvivors() && map.survivors.hostIds().isEmpty();
             problems.add(Problem.ofGroup(
-                    ProblemKind.SHARD_WORK_WAITS, ShardIds.MAP_GROUP, "the map's leader waits: " + obstacle));
+                    awaitsNames ? ProblemKind.RECOVERY_PENDING : ProblemKind.SHARD_WORK_WAITS,
+                    ShardIds.MAP_GROUP,
+                    "the map's leader waits: " + obstacle));
         }
         return problems;
     }

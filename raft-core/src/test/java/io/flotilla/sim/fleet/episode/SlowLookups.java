@@ -1,6 +1,7 @@
 package io.flotilla.sim.fleet.episode;
 
 import io.flotilla.ClientAccess;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.fleet.HostCounter;
 import io.flotilla.sim.ClientProcess;
@@ -176,8 +177,8 @@ final class SlowLookups {
         }
         while (!reads.stream().allMatch(CompletableFuture::isDone)) {
             episode.await(episode.host(1).propose(GROUP, new byte[1], Duration.ofSeconds(1), Routing.FORWARD));
-            String status = episode.host(1).status();
-            episode.require(!status.contains("STUCK"), () -> "a replica that serves reads is stuck: " + status);
+            var health = episode.host(1).health();
+            episode.require(!health.has(ProblemKind.STUCK), () -> "a replica that serves reads is stuck: " + health);
             episode.stage.runFor(500);
         }
         reads.forEach(episode::await);

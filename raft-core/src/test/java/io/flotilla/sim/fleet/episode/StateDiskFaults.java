@@ -151,7 +151,13 @@ final class StateDiskFaults {
         hosts.require(hosts.start(hostId).containsKey(GROUP), "a foreign state was opened");
         hosts.writeFor(2 * REPLACE_AFTER.toMillis());
         hosts.require(hosts.disk(hostId).steps() == steps, "a foreign disk was written");
-        hosts.require(hosts.reports(hostId, directory.path() + " belongs to"), "a foreign state is not reported");
+        hosts.require(
+                hosts.host(hostId)
+                        .health()
+                        .problemsOf(ProblemKind.START_FAILED)
+                        .toString()
+                        .contains(directory.path().toString()),
+                "a foreign state is not reported");
         if (episode.numbers.chance(50)) {
             hosts.crash(hostId);
             directory.setOwner(own);
@@ -218,7 +224,7 @@ final class StateDiskFaults {
         hosts.invariant = () -> hosts.require(disk.refusedWrites() == 0, "a transfer has filled the disk");
         hosts.addSpare();
         hosts.configure(config -> config.withHost("h3", new PlacementConfig.Host("", "", true)));
-        hosts.within(() -> hosts.reports("h4", "not enough disk space"), "the lack of space is not reported");
+        hosts.within(() -> hosts.reports("h4", ProblemKind.TRANSFER_FAILED), "the lack of space is not reported");
         hosts.writeFor(episode.numbers.pick(5_000, 45_000));
         hosts.require(disk.writtenBytes() < TABLE_BYTES / 4, "a snapshot was accepted without space");
         disk.setCapacity(2L * TABLE_BYTES);

@@ -201,7 +201,9 @@ class SharedServerTest {
             cluster.stop("a");
             Files.move(cluster.settings("a").stateDirectory().resolve("all-groups"), root.resolve("away"));
             cluster.start("a", true);
-            await().atMost(TIMEOUT).until(() -> admin.status(TIMEOUT).toString().contains("could not be started"));
+            await().atMost(TIMEOUT)
+                    .until(() -> admin.status(TIMEOUT).servers().stream()
+                            .anyMatch(server -> server.report().has(ProblemKind.START_FAILED)));
 
             assertThat(admin.rebuild("a", OptionalLong.empty(), TIMEOUT, line -> {}))
                     .isEmpty();
