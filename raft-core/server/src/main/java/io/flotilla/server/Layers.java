@@ -1,7 +1,7 @@
 package io.flotilla.server;
 
-import io.flotilla.server.internal.BackupHold;
 import io.flotilla.Problem;
+import io.flotilla.server.internal.BackupHold;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.time.Duration;
 import java.util.List;

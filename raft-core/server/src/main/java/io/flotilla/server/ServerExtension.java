@@ -1,9 +1,9 @@
 package io.flotilla.server;
 
 import io.flotilla.ClientAccess;
-import io.flotilla.server.internal.BackupHold;
 import io.flotilla.Problem;
 import io.flotilla.ProblemKind;
+import io.flotilla.server.internal.BackupHold;
 import io.flotilla.statemachine.Meters;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.time.Duration;

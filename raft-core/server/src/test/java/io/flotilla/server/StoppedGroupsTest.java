@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.flotilla.internal.CommandFailure;
 import io.flotilla.ProblemKind;
+import io.flotilla.internal.CommandFailure;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
