@@ -118,8 +118,8 @@ public enum ProblemKind {
     /** A replica is disabled until its next start. Remedy: Fix the cause, and restart. */
     REPLICA_FAILED,
     /**
-     * A state machine has thrown, or its data cannot be read. Remedy: Fix the cause, and resume the replica; rebuild it
-     * if it fails again. After a full disk, it returns by itself. See
+     * A state machine has thrown, or its data cannot be read. Remedy: Fix the cause, and run {@code flotilla resume};
+     * rebuild the replica if it fails again. After a full disk, it returns by itself. On a bare host, see
      * {@code embed/troubleshooting.md#a-replica-is-quarantined}.
      */
     QUARANTINED,

@@ -322,7 +322,9 @@ class SlowReadsTest {
             fleet.stage.runFor(1_000);
         }
 
-        assertThatThrownBy(() -> fleet.host(1).reads().stale(1, "count")).hasMessageContaining("STUCK");
+        assertThat(fleet.host(1).info(1).problemsOf(ProblemKind.STUCK)).isNotEmpty();
+        assertThatThrownBy(() -> fleet.host(1).reads().stale(1, "count"))
+                .hasMessageContaining(fleet.host(1).info(1).status());
     }
 
     /** Creates that many groups from 2 on, whose lookups are slow on their leader h1. */
