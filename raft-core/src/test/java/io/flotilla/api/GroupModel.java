@@ -36,6 +36,9 @@ final class GroupModel {
     final Set<String> tombstones = new TreeSet<>();
 
     final List<SessionModel> sessions = new ArrayList<>();
+    /** Ids of the default proposals, which use the managed session of their host. */
+    final Set<Integer> managed = new TreeSet<>();
+
     int leaseMs;
 
     GroupModel(long id, StateMachineKind kind) {

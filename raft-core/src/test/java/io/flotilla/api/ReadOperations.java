@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Routed queries, lease reads, reads at an index and log reads. */
@@ -159,12 +160,17 @@ final class ReadOperations {
     private static void checkCommands(GroupModel group, List<LogEntry> entries, boolean wholeLog) {
         Map<Integer, Long> sequences = new TreeMap<>();
         group.sessions.forEach(session -> sequences.putAll(session.sequences));
+        Predicate<Integer> inSession = id -> sequences.containsKey(id) || group.managed.contains(id);
         List<Integer> ids = new ArrayList<>();
         for (LogEntry entry : entries) {
             if (entry.type() == LogEntry.Type.COMMAND || entry.type() == LogEntry.Type.SESSION_COMMAND) {
                 int id = ByteBuffer.wrap(entry.command()).getInt();
-                assertThat(entry.type() == LogEntry.Type.SESSION_COMMAND).isEqualTo(sequences.containsKey(id));
-                assertThat(entry.sequence()).isEqualTo(sequences.getOrDefault(id, 0L));
+                assertThat(entry.type() == LogEntry.Type.SESSION_COMMAND).isEqualTo(inSession.test(id));
+                if (group.managed.contains(id)) {
+                    assertThat(entry.sequence()).isPositive();
+                } else {
+                    assertThat(entry.sequence()).isEqualTo(sequences.getOrDefault(id, 0L));
+                }
                 ids.add(id);
             } else {
                 assertThat(entry.command()).isEmpty();
@@ -174,9 +180,8 @@ final class ReadOperations {
             assertThat(ids.stream().distinct().filter(group.data::contains).toList())
                     .isEqualTo(group.data);
         }
-        ids.removeIf(sequences::containsKey);
-        assertThat(group.data.stream().filter(id -> !sequences.containsKey(id)).toList())
-                .endsWith(ids.toArray(Integer[]::new));
+        ids.removeIf(inSession);
+        assertThat(group.data.stream().filter(inSession.negate()).toList()).endsWith(ids.toArray(Integer[]::new));
     }
 
     private static void onWitness(Step step) {

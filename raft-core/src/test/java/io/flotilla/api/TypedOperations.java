@@ -63,6 +63,7 @@ final class TypedOperations {
         ModelledCluster cluster = step.cluster;
         int id = cluster.nextCommandId();
         var anywhere = client(step, step.proposer());
+        step.group.managed.add(id);
         long index = commit(step, id, anywhere.propose(id, TIMEOUT)).index();
         var local = client(step, step.member());
         assertThat(cluster.await(local.readAtIndex(index, ByteQuery.IDS, TIMEOUT)))
@@ -109,6 +110,7 @@ final class TypedOperations {
         var cannotDecode = GroupClient.of(host, step.group.id, new GroupCodec<>(COMMANDS, QUERIES, broken));
         cluster.assertRefused(LookupFailed.class, () -> cannotDecode.read(ByteQuery.IDS, TIMEOUT));
         assertThat(cluster.failure(() -> cannotDecode.propose(id, TIMEOUT))).isInstanceOf(ResultUnavailable.class);
+        step.group.managed.add(id);
         step.group.data.add(id);
     }
 }
