@@ -123,6 +123,11 @@ public record LogFetch(long groupId, LogPosition from, int waitMs, int maxBytes,
         return new LogPosition(nextIndex, position.incarnation(), position.history());
     }
 
+    /** Returns this fetch, with a shorter wait if it exceeds the limit. */
+    public LogFetch withWaitOfAtMost(int limitMs) {
+        return new LogFetch(groupId, from, Math.min(waitMs, limitMs), maxBytes, format);
+    }
+
     public byte[] encode() {
         byte[] bytes = new byte[format.historyBytes + REQUEST_BYTES];
         format.begin(from, bytes)

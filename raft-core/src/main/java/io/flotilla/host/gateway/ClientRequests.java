@@ -259,7 +259,9 @@ final class ClientRequests {
                     service.equals(ClientServices.FETCH.name()) ? ClientServices.FETCH : ClientServices.INDEX_FETCH;
             return serve(format, call, (LogFetch fetch) -> {
                 checkForGroup(client, Operation.SUBSCRIBE, fetch.groupId(), NO_PAYLOAD);
-                return host.subscriptions().fetchForClient(fetch, reply::ifAbandoned);
+                // A fetch that another server has refused has less time left than it asks to wait.
+                LogFetch inTime = fetch.withWaitOfAtMost(call.timeoutMs() - call.timeoutMs() / 8);
+                return host.subscriptions().fetchForClient(inTime, reply::ifAbandoned);
             });
         }
         Role role = host.hostCalls().clientRole(service);

@@ -13,9 +13,13 @@ import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.ReplicaRole;
 import io.flotilla.Routing;
+import io.flotilla.codec.HostRequest;
+import io.flotilla.codec.HostResponse;
+import io.flotilla.codec.LogFetch;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.RecordingSubscriber;
+import io.flotilla.host.calls.ClientServices;
 import io.flotilla.sim.ClientProcess;
 import io.flotilla.sim.Stage;
 import java.time.Duration;
@@ -121,6 +125,18 @@ class LastingFaultTest {
                 client.subscribe(1, LogPosition.ofIndex(fleet.host(3).info(1).appliedIndex() + 1)), 1);
 
         fleet.until(() -> subscriber.error instanceof FlotillaException.LogCompacted);
+    }
+
+    /** The client would drop a later answer, and the search for a replica that has the entry would begin again. */
+    @Test
+    void fetchIsAnsweredBeforeItsDeadline() {
+        RawClient raw = new RawClient(service);
+        byte[] fetch = new LogFetch(1, LogPosition.ofIndex(1_000), 20_000, 1, LogFetch.Format.POSITION).encode();
+
+        raw.send(new HostRequest.CallHost(1, 4_000, ClientServices.FETCH.name(), fetch));
+        stage.runFor(3_900);
+
+        assertThat(raw.responses).singleElement().isInstanceOf(HostResponse.ProposeOk.class);
     }
 
     @Test
