@@ -22,6 +22,11 @@ public final class CommandPath {
         return !closed;
     }
 
+    /** Thread safe. */
+    public boolean isClosed() {
+        return closed;
+    }
+
     /** Refuses the commands that have not left yet. Thread safe. */
     public void close() {
         closed = true;

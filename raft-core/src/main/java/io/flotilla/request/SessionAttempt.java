@@ -6,18 +6,33 @@ import io.flotilla.Routing;
 import io.flotilla.model.internal.EntryKind;
 import org.jspecify.annotations.Nullable;
 
-/** One attempt of a session entry, on the host or client that repeats it. Owned by the thread that routes it. */
+/**
+ * One attempt of a session entry, on the host or client that repeats it, or on the server that relays it for a client.
+ * Owned by the thread that routes it.
+ */
 public final class SessionAttempt extends Proposal {
     private final boolean isRepetition;
     /** Null unless the command keeps its order. */
     private @Nullable CommandPath path;
 
     private boolean hasLeft;
+    private boolean wasChecked;
     private volatile boolean isPassed;
 
     public SessionAttempt(long groupId, byte[] entry, long timeoutNs, boolean isRepetition) {
-        super(groupId, EntryKind.SESSION, entry, timeoutNs, Routing.FORWARD, 0);
+        this(groupId, entry, timeoutNs, Routing.FORWARD, isRepetition);
+    }
+
+    private SessionAttempt(long groupId, byte[] entry, long timeoutNs, Routing routing, boolean isRepetition) {
+        super(groupId, EntryKind.SESSION, entry, timeoutNs, routing, 0);
         this.isRepetition = isRepetition;
+    }
+
+    /** A client's attempt on its relay. It does not wait for a leader, and may be a repetition. */
+    public static SessionAttempt relayed(long groupId, byte[] entry, long timeoutNs, CommandPath path) {
+        SessionAttempt attempt = new SessionAttempt(groupId, entry, timeoutNs, Routing.FORWARD_OR_FAIL, true);
+        attempt.setPath(path);
+        return attempt;
     }
 
     /** The error for a command that must wait for earlier ones. Its session sends it again in its turn. */
@@ -61,9 +76,13 @@ public final class SessionAttempt extends Proposal {
         hasLeft = false;
     }
 
-    /** Whether later commands may have followed this one, so that only its session may send it again. */
-    public boolean hasLeft() {
-        return hasLeft;
+    /** Whether the router may not send it again: later commands may have followed it, or its client does that. */
+    public boolean isRepeatedBySession() {
+        return hasLeft || isRelayed();
+    }
+
+    private boolean isRelayed() {
+        return routing() == Routing.FORWARD_OR_FAIL;
     }
 
     /** A later command has been applied, so this one is not repeated, and its failure delays none. Thread safe. */
@@ -71,12 +90,32 @@ public final class SessionAttempt extends Proposal {
         isPassed = true;
     }
 
+    public boolean isPassed() {
+        return isPassed;
+    }
+
+    /** Whether the session's other commands wait for the end of this attempt. */
+    public boolean delaysOthers() {
+        return path != null && path.isClosed() && !isPassed;
+    }
+
+    /** The leader is asked whether it still has this attempt. */
+    public void onChecked() {
+        wasChecked = true;
+    }
+
+    public boolean wasChecked() {
+        return wasChecked;
+    }
+
     /** Closes the path at once, because the session learns of the failure only later. */
     public void onFailed(FlotillaException cause) {
         // Overload or a short timeout ends only this command, and must not also stop those behind it.
         boolean endsAlone =
                 cause instanceof FlotillaException.Busy || cause instanceof FlotillaException.DeadlineExceeded;
-        if (hasLeft && !endsAlone && !isPassed) {
+        // A relay cannot tell whether a lost command was passed.
+        boolean isRepeated = isRelayed() ? cause.outcome() == Outcome.NOT_APPLIED : hasLeft && !isPassed;
+        if (isRepeated && !endsAlone) {
             closePath();
         }
     }

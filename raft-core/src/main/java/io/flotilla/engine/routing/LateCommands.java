@@ -98,14 +98,17 @@ final class LateCommands {
 
     /** The answer to a check says "not applied", which is true only for a query. */
     FlotillaException withKnownOutcome(long requestId, Request request, FlotillaException answer) {
-        return requestId < sweptIds[CHECKED_SWEEPS]
-                        && isSessionEntry(request)
-                        && answer instanceof FlotillaException.LeadershipLost
+        boolean mayBeChecked = (requestId < sweptIds[CHECKED_SWEEPS] && isSessionEntry(request))
+                || (request instanceof SessionAttempt attempt && attempt.wasChecked());
+        return mayBeChecked && answer instanceof FlotillaException.LeadershipLost
                 ? error("the command or its answer was lost on the way")
                 : answer;
     }
 
-    /** Ends all of a group's entries at a host together, so that a newer one does not hold up the repetitions. */
+    /**
+     * Ends all of a group's entries at a host together, so that a newer one does not hold up the repetitions. A command
+     * that was passed is not repeated, and ends alone.
+     */
     private void sweep() {
         record Lost(String host, FlotillaException cause) {}
         Map<Long, Lost> lostByGroup = new TreeMap<>();
@@ -116,7 +119,10 @@ final class LateCommands {
             }
             long groupId = entry.request().groupId();
             String problem = lostByGroup.containsKey(groupId) ? null : check(requestId, entry);
-            if (problem != null) {
+            if (problem != null && entry.request() instanceof SessionAttempt attempt && attempt.isPassed()) {
+                table.take(FORWARDED, requestId);
+                fail.accept(attempt, error(problem));
+            } else if (problem != null) {
                 lostByGroup.put(groupId, new Lost(entry.host(), error(problem)));
             }
         }
@@ -152,6 +158,14 @@ final class LateCommands {
             outbound.probe(host);
         }
         if (!isSessionEntry(request) || requestId >= sweptIds[CHECKED_SWEEPS] || sweeps % PROBED_SWEEPS != 0) {
+            // An attempt that holds up its session is checked at every sweep.
+            if (request instanceof SessionAttempt attempt
+                    && attempt.delaysOthers()
+                    && !attempt.isLarge()
+                    && peers.incarnations().hasLevel(host, CHECK_LEVEL)) {
+                attempt.onChecked();
+                sendCheck(requestId, request, host);
+            }
             return null;
         }
         if (!isLocal) {
@@ -179,11 +193,15 @@ final class LateCommands {
                     ? "the leader's host " + host + " has not answered in time"
                     : null;
         }
+        sendCheck(requestId, request, host);
+        return null;
+    }
+
+    private void sendCheck(long requestId, Request request, String host) {
         HostRequest check = new HostRequest.QueryCheck(requestId, request.groupId(), 0, 0);
         if (outbound.sender(host).tryAcquire(Priority.FRESH, RequestCodec.length(check))) {
             outbound.send(host, check);
         }
-        return null;
     }
 
     private static FlotillaException error(String problem) {

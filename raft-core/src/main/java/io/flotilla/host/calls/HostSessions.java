@@ -12,6 +12,7 @@ import io.flotilla.request.MessageLimits;
 import io.flotilla.request.Request;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Proposes commands through the sessions that a host or a client shares between its callers. Thread safe. */
@@ -22,6 +23,8 @@ public final class HostSessions implements ManagedSessions {
     private final RequestPort requests;
     private final SessionOpener opener;
     private final SessionPool forProposals;
+    /** Ordered commands have their own sessions, because an unordered one that is lost holds its window. */
+    private final SessionPool forOrdered;
     /**
      * Prepared commands have their own sessions, so that other proposals do not push them out of the window of sequence
      * numbers.
@@ -34,6 +37,7 @@ public final class HostSessions implements ManagedSessions {
         this.requests = requests;
         this.opener = calls;
         this.forProposals = new SessionPool(requests, opener, true);
+        this.forOrdered = new SessionPool(requests, opener, true);
         this.forPrepared = new SessionPool(requests, opener, false);
         this.usesReserve = false;
     }
@@ -42,6 +46,7 @@ public final class HostSessions implements ManagedSessions {
         this.requests = shared.requests;
         this.opener = shared.opener;
         this.forProposals = shared.forProposals;
+        this.forOrdered = shared.forOrdered;
         this.forPrepared = shared.forPrepared;
         this.usesReserve = true;
     }
@@ -127,7 +132,7 @@ public final class HostSessions implements ManagedSessions {
      */
     public CompletableFuture<@Nullable Void> close(Duration timeout) {
         long nowNs = requests.nowNs();
-        return Futures.allSettled(forProposals.sessions().stream()
+        return Futures.allSettled(Stream.concat(forProposals.sessions().stream(), forOrdered.sessions().stream())
                 .filter(session -> nowNs - session.usedNs() < RECENT_NS)
                 .map(session -> session.close(timeout))
                 .toList());
@@ -136,6 +141,7 @@ public final class HostSessions implements ManagedSessions {
     /** Drops the sessions of a destroyed group. Does not block. */
     public void onDestroyed(long groupId) {
         forProposals.discard(groupId);
+        forOrdered.discard(groupId);
         forPrepared.discard(groupId);
     }
 
@@ -175,6 +181,10 @@ public final class HostSessions implements ManagedSessions {
             this.isOrdered = isOrdered;
         }
 
+        private SessionPool pool() {
+            return isOrdered ? forOrdered : forProposals;
+        }
+
         /**
          * Proposes the command in the group's shared session. Does not retain {@code payload}.
          *
@@ -184,7 +194,7 @@ public final class HostSessions implements ManagedSessions {
             if (isDone()) {
                 return;
             }
-            ClientSession open = forProposals.findForCall(groupId, nowNs);
+            ClientSession open = pool().findForCall(groupId, nowNs);
             SessionProposal proposal;
             try {
                 proposal = open == null ? null : tryNewProposal(open, payload, false);
@@ -202,7 +212,7 @@ public final class HostSessions implements ManagedSessions {
 
         private void await(byte[] payload, long turn) {
             var timeout = new SessionPool.Timeout(startNs, deadlineNs, reservedNs);
-            forProposals.await(groupId, payload.length, timeout, turn, new SessionPool.User() {
+            pool().await(groupId, payload.length, timeout, turn, new SessionPool.User() {
                 @Override
                 public Runnable use(ClientSession session) {
                     return sendInTurn(session, payload);
@@ -220,7 +230,7 @@ public final class HostSessions implements ManagedSessions {
             long nowNs = requests.nowNs();
             // Under overload, every call would otherwise start just before its deadline, and none would end in time.
             if (deadlineNs - nowNs < Math.min(2 * session.latencyNs(), (deadlineNs - startNs) / 2)) {
-                return () -> completeExceptionally(forProposals.timeoutError(groupId));
+                return () -> completeExceptionally(pool().timeoutError(groupId));
             }
             SessionProposal proposal;
             try {
@@ -266,7 +276,7 @@ public final class HostSessions implements ManagedSessions {
                 @Nullable Throwable failure) {
             current = null;
             if (failure instanceof FlotillaException.GroupDestroyed) {
-                forProposals.discard(groupId, session.id());
+                pool().discard(groupId, session.id());
             }
             if (failure == null) {
                 complete(result);

@@ -27,6 +27,7 @@ import io.flotilla.request.Futures;
 import io.flotilla.request.GroupCallRequest;
 import io.flotilla.request.MessageLimits;
 import io.flotilla.request.Proposal;
+import io.flotilla.request.SessionAttempt;
 import io.flotilla.spi.BadFrameException;
 import io.flotilla.spi.HandshakeRefusedException;
 import io.flotilla.spi.HandshakeRefusedException.Reason;
@@ -70,6 +71,7 @@ final class ClientRequests {
     private final GatewayContext host;
     private final ClientAccess access;
     private final ClusterDirectory directory;
+    private final RelayPaths relayPaths = new RelayPaths();
     private long loggedNs;
 
     ClientRequests(GatewayContext host, ClientAccess access, long windowBytes) {
@@ -190,7 +192,9 @@ final class ClientRequests {
             throw new FlotillaException.InvalidRequest("malformed session entry of " + payload.length + " bytes");
         }
         requireRightServer(request);
-        Proposal proposal = new Proposal(groupId, request.kind(), payload, timeoutNs(request), routing(request), 0);
+        Proposal proposal = inSession && operation == SessionEntry.COMMAND && !ClientProtocol.isLeaderOnly(request)
+                ? SessionAttempt.relayed(groupId, payload, timeoutNs(request), relayPaths.pathOf(groupId, payload))
+                : new Proposal(groupId, request.kind(), payload, timeoutNs(request), routing(request), 0);
         proposal.markForRemoteCaller();
         host.requests().metrics().countWhenDone(HostMetrics.Operation.PROPOSAL, proposal);
         long requestId = request.requestId();

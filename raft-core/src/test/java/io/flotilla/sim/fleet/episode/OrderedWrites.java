@@ -5,12 +5,14 @@ import io.flotilla.FlotillaException;
 import io.flotilla.GroupCaller;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
+import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.fleet.HostCounter;
 import io.flotilla.request.Futures;
 import io.flotilla.sim.ClientProcess;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -19,8 +21,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Hosts and a client make default proposals without waiting, while their leader fails. Each command is applied at most
- * once, and each caller's successes are in order. No call may fail, unless single messages are lost.
+ * Hosts and clients make default proposals without waiting, while their leader fails or evicts their sessions. Each
+ * command is applied at most once, and each caller's successes are in order. No call may fail, unless single messages
+ * are lost.
  */
 final class OrderedWrites {
     private enum Fault {
@@ -30,16 +33,21 @@ final class OrderedWrites {
         LEADER_IS_CUT_OFF,
         TRANSFERS,
         CONNECTIONS_BREAK,
-        FRAMES_ARE_LOST
+        FRAMES_ARE_LOST,
+        SESSIONS_ARE_EVICTED,
+        ANSWERS_ARE_LOST_BEFORE_AN_EVICTION
     }
 
     static final List<String> MEMBERS = List.of("h1", "h2", "h3");
     static final long GROUP = 1;
     private static final int ROUNDS = 3;
     private static final long OUTAGE_MS = 4_000;
+    private static final int MAX_SESSIONS = 32;
 
     private final Episode episode;
     private final ClientProcess process;
+    /** A client that reaches only h2. */
+    private final ClientProcess relayed;
     /** By caller: the calls of this round, in their order. */
     private final Map<String, List<CompletableFuture<ProposalResult>>> writes = new TreeMap<>();
 
@@ -52,15 +60,33 @@ final class OrderedWrites {
         List.of("h1", "h2", "h3", "h4").forEach(episode::open);
         episode.create(GROUP, GROUP + 1, MEMBERS.toArray(String[]::new));
         this.process = episode.stage.startClient("h5", List.of("h1:1", "h2:1", "h3:1"), config -> {});
+        this.relayed = episode.stage.startClient("h5", List.of("h2:1"), config -> {});
+        List.of("h1", "h3", "h4").forEach(host -> relayed.network().setCut(host, true));
     }
 
     static void run(long seed) {
-        try (Episode episode = new Episode(seed, Invariant.CALL_ORDER, false)) {
+        try (Episode episode = new Episode(seed, Invariant.CALL_ORDER, false, 0, withFewSessions())) {
             OrderedWrites group = new OrderedWrites(episode);
             for (int round = 0; round < ROUNDS; round++) {
-                group.writeUnderAFault(episode.numbers.pick(10, 500));
+                group.writeUnder(group.draw(EnumSet.allOf(Fault.class)), episode.numbers.pick(10, 500));
             }
         }
+    }
+
+    private static InternalLimits withFewSessions() {
+        InternalLimits all = InternalLimits.PRODUCTION;
+        return new InternalLimits(
+                all.maxMessageBytes(),
+                MAX_SESSIONS,
+                all.pacedRounds(),
+                all.groupsInProgress(),
+                all.manyAwake(),
+                all.logBlocks(),
+                all.maxLogBytes(),
+                all.laggingLogBytes(),
+                all.maxResultBytes(),
+                all.maxPartBytes(),
+                all.deferral());
     }
 
     /** Writes one command, which must succeed and be the only one that is applied. */
@@ -73,13 +99,24 @@ final class OrderedWrites {
         return process.client();
     }
 
-    /** @param leadMs how long the callers write before the fault begins */
+    /**
+     * Draws a fault that evicts no session.
+     *
+     * @param leadMs how long the callers write before the fault begins
+     */
     void writeUnderAFault(long leadMs) {
-        Fault fault = Fault.values()[(int) episode.numbers.below(Fault.values().length)];
+        writeUnder(draw(EnumSet.range(Fault.LEADER_CRASHES, Fault.FRAMES_ARE_LOST)), leadMs);
+    }
+
+    private Fault draw(EnumSet<Fault> faults) {
+        return List.copyOf(faults).get((int) episode.numbers.below(faults.size()));
+    }
+
+    private void writeUnder(Fault fault, long leadMs) {
         episode.await(episode.host(2).transferLeadership(GROUP, 1, Episode.TIMEOUT));
         episode.stage.setDelays(episode.numbers.pick(0, 0, 5, 40));
-        Map<String, GroupCaller> callers =
-                new TreeMap<>(Map.of("h2", episode.host(2), "h4", episode.host(4), "client", process.client()));
+        Map<String, GroupCaller> callers = new TreeMap<>(Map.of(
+                "h2", episode.host(2), "h4", episode.host(4), "client", process.client(), "relayed", relayed.client()));
         if (fault != Fault.LEADER_CRASHES && fault != Fault.LEADER_RESTARTS) {
             callers.put("h1", episode.host(1));
         }
@@ -119,6 +156,17 @@ final class OrderedWrites {
                     episode.stage.setLoss("h1", host, 20);
                 }
             }
+            case SESSIONS_ARE_EVICTED -> evictSessions();
+            case ANSWERS_ARE_LOST_BEFORE_AN_EVICTION -> {
+                episode.stage.setLoss("h1", "h4", 100);
+                episode.after(300, this::evictSessions);
+            }
+        }
+    }
+
+    private void evictSessions() {
+        for (int i = 0; i < 2 * MAX_SESSIONS; i++) {
+            var unused = episode.host(1).openSession(GROUP, Episode.TIMEOUT);
         }
     }
 
@@ -133,6 +181,7 @@ final class OrderedWrites {
 
     /** Each command returns the number of commands so far. */
     private void check(Fault fault) {
+        boolean losesMessages = fault == Fault.FRAMES_ARE_LOST || fault == Fault.ANSWERS_ARE_LOST_BEFORE_AN_EVICTION;
         long least = count;
         long most = count;
         for (var calls : writes.entrySet()) {
@@ -141,7 +190,7 @@ final class OrderedWrites {
                 String what = "under the fault " + fault + ", a command of " + calls.getKey();
                 Throwable cause = episode.await(write.<Throwable>handle((result, failure) -> failure));
                 FlotillaException failure = cause == null ? null : Futures.toFlotillaException(cause);
-                episode.require(failure == null || fault == Fault.FRAMES_ARE_LOST, () -> what + " fails: " + failure);
+                episode.require(failure == null || losesMessages, () -> what + " fails: " + failure);
                 if (failure == null) {
                     episode.require(write.join().value() > last, () -> what + " has passed an earlier one");
                     last = write.join().value();
