@@ -2,6 +2,7 @@ package io.flotilla.host;
 
 import static io.flotilla.request.Futures.catchIntoFuture;
 
+import io.flotilla.CommandFailure;
 import io.flotilla.ConsistencyReport;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
@@ -29,7 +30,6 @@ import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.host.replicas.ReplicaLifecycle;
 import io.flotilla.host.replicas.StartQueue;
 import io.flotilla.internal.ClusterGuard;
-import io.flotilla.internal.CommandFailure;
 import io.flotilla.internal.SnapshotCut;
 import io.flotilla.model.Compression;
 import io.flotilla.model.GroupFeatures;
@@ -583,7 +583,7 @@ public final class HostGroups implements Groups {
         return exports.cut(groupId);
     }
 
-    /** Returns the commands that have quarantined local replicas until their next start. Does not block. */
+    @Override
     public List<CommandFailure> commandFailures() {
         return replicas.all().stream()
                 .flatMap(handle -> Stream.ofNullable(handle.commandFailure()))

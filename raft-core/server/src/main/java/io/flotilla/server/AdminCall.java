@@ -4,10 +4,10 @@ import static io.flotilla.ClientAccess.Role.ADMIN;
 import static io.flotilla.ClientAccess.Role.READER;
 
 import io.flotilla.ClientAccess;
+import io.flotilla.CommandFailure;
 import io.flotilla.ConsistencyReport;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupState;
-import io.flotilla.internal.CommandFailure;
 import io.flotilla.server.internal.BackupHold;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

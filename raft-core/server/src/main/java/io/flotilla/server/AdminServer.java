@@ -110,7 +110,7 @@ final class AdminServer {
         serveAsync(
                 AdminCall.FAILURES,
                 request -> CompletableFuture.completedFuture(
-                        new AdminCall.Failures(host.hooks().commandFailures())));
+                        new AdminCall.Failures(host.groups().commandFailures())));
         registerBackups();
     }
 

@@ -5,13 +5,13 @@ import static io.flotilla.server.AdminCaller.retry;
 import static io.flotilla.server.AdminCaller.watch;
 
 import io.flotilla.ClusterClient;
+import io.flotilla.CommandFailure;
 import io.flotilla.ConsistencyReport;
 import io.flotilla.FlotillaException;
 import io.flotilla.NamedGroups;
 import io.flotilla.Outcome;
 import io.flotilla.Problem;
 import io.flotilla.ProblemKind;
-import io.flotilla.internal.CommandFailure;
 import io.flotilla.server.AdminCall.Request;
 import io.flotilla.server.AdminCaller.Deadline;
 import java.nio.file.Path;

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.flotilla.CommandFailure;
 import io.flotilla.ProblemKind;
-import io.flotilla.internal.CommandFailure;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
@@ -58,7 +58,7 @@ class StoppedGroupsTest {
             // A replica that has not thrown goes first, so that it does not throw in between.
             List<String> order = ids.stream()
                     .sorted(Comparator.comparingInt(id ->
-                            cluster.server(id).host().hooks().commandFailures().size()))
+                            cluster.server(id).host().groups().commandFailures().size()))
                     .toList();
             for (String id : order) {
                 assertThat(cluster.admin().checkStop(id, TIMEOUT)).doesNotContainKey(1L);

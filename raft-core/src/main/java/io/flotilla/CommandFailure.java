@@ -1,4 +1,4 @@
-package io.flotilla.internal;
+package io.flotilla;
 
 /**
  * A command on which a local state machine has thrown.
