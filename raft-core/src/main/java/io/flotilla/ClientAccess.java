@@ -75,7 +75,12 @@ public interface ClientAccess {
         }
     }
 
-    /** The kind of a request. Later releases may add kinds; {@link Request#requiredRole} covers them. */
+    /**
+     * The kind of a request. Later releases may add kinds; {@link Request#requiredRole} covers them.
+     *
+     * <p>A {@code LOOKUP} returns leaders, ranges of hashes and sizes, but no keys. For clients, the id
+     * {@code Placement.METADATA_GROUP} is the metadata group on every server, with or without placement.
+     */
     enum Operation {
         /** Opens a connection. */
         CONNECT,

@@ -37,6 +37,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safe; share one client in a process. Callbacks that are chained without an executor run on the configured
  * completion executor, or by default on the client's event loop, where they must not block. Waiting for a future
  * there throws {@link FlotillaException.WouldDeadlock}.
+ *
+ * <p>A client has one event loop. While it connects, it also has a thread for TLS, and one for each name that it looks
+ * up. It closes the connection to a server that stays silent for ten election timeouts, and at least 10 s. When a
+ * connection closes, the server ends its subscriptions; requests that have started count against the client's name
+ * until they end.
  */
 public final class ClusterClient implements GroupCaller, AutoCloseable {
     private final ClientAssembly client;

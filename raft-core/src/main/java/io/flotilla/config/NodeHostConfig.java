@@ -452,6 +452,10 @@ public final class NodeHostConfig {
          * applied and delivered to subscribers whatever the setting. A command above the default fails with
          * {@link FlotillaException.Unsupported} until all members of its group run a release that has this method.
          *
+         * <p>A silent host ends the transfer of a large request. A command or query whose last piece has not left goes
+         * to the next leader. After the last piece, a session or a read starts another attempt, and a raw proposal
+         * waits for its timeout. A subscriber tries another member.
+         *
          * @param bytes from {@link Limits#MAX_PAYLOAD_BYTES}, the default, to {@link Limits#MAX_LARGE_MESSAGE_BYTES},
          *     and at most half of {@link EngineConfig#maxBytesInMemory}; checked by {@link #build}
          */

@@ -20,6 +20,9 @@ import org.slf4j.LoggerFactory;
  * Forgets the peers that a host no longer needs, such as removed members and killed clients. A peer is needed if it is
  * configured, is a placement host, is a member of a running or stopped replica's group, or is connected. A forgotten
  * peer may connect again. Owned by its agent's thread.
+ *
+ * <p>A peer is forgotten after 15 s without a connection, or 15 election timeouts if that is longer. The records of its
+ * store never expire, because they reveal a wipe or a rollback.
  */
 final class PeerExpiry implements EngineAgent {
     private static final Logger LOG = LoggerFactory.getLogger(PeerExpiry.class);

@@ -44,6 +44,8 @@ import org.slf4j.LoggerFactory;
  *     ── StoreAt: my store position ─────────────▶ persists the opening, then trusts this host's messages
  *     ── StoreAt, about once a second ───────────▶ persists the commit count along with other writes
  * </pre>
+ *
+ * <p>Copies of all hosts that were taken together are consistent, and are accepted.
  */
 final class RollbackDetector implements LogWriter.Companion {
     private static final Logger LOG = LoggerFactory.getLogger(RollbackDetector.class);

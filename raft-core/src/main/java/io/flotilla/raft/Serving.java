@@ -36,7 +36,11 @@ public final class Serving {
         return electionTimeoutNs / 4;
     }
 
-    /** Whether a state machine keeps up. It is compared with the leader's, because all replicas of a busy group lag. */
+    /**
+     * Whether a state machine keeps up. It is compared with the leader's, because all replicas of a busy group lag.
+     *
+     * <p>The apply lag may be a quarter of an election timeout, plus twice the leader's own.
+     */
     public boolean keepsUp(long lagNs, long leaderLagNs) {
         return lagNs != Message.LagReport.UNKNOWN && (lagNs - lagLimitNs()) / 2 <= leaderLagNs;
     }

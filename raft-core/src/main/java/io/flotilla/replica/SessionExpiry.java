@@ -15,6 +15,8 @@ import java.util.concurrent.TimeUnit;
  * Lets a leader close the managed sessions that have had no command for a whole period, such as those of a host that
  * has restarted. It acts only after its replica has applied entries, so it wakes no group. The clock decides only when
  * the closing entry is proposed: whether a command runs still depends on the log alone. Owned by the step worker.
+ *
+ * <p>A tag in the random token marks the managed sessions, whose owner can open another.
  */
 final class SessionExpiry {
     private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(30);

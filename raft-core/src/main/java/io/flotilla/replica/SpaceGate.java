@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Disks of one size never fill at quite the same time. So once a quorum is near its reserve, the fullest voter
  * counts too. It would otherwise {@linkplain SpacePause pause} before the deletions that free the other disks.
+ *
+ * <p>A leader subtracts from a reported free space what it has admitted since the last two reports, once for each host
+ * that reports. So a burst can be refused shortly before the reserve.
  */
 final class SpaceGate {
     /** The approximate disk overhead of a command, beyond its payload. */

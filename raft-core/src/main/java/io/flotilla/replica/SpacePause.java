@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * group would otherwise serve no reads. Owned by the step worker.
  *
  * <p>Safety argument. The pause only delays applying, and refused entries are lost messages to the protocol.
+ *
+ * <p>The disk counts as full below a sixteenth of its reserve. Reads on this host wait during the pause.
  */
 final class SpacePause {
     private final RaftNode raft;

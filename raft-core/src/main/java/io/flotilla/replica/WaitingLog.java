@@ -9,6 +9,9 @@ import java.util.List;
  * growth. Owned by the step worker.
  *
  * <p>Safety argument. To the protocol, refused entries are lost messages. The replica keeps its log and its vote.
+ *
+ * <p>If the leader has compacted the refused entries, the replica gets a snapshot, after any running restore. An
+ * application that is too old cannot install it, so the group waits for the upgrade or for another member.
  */
 public final class WaitingLog {
     /** How much more waiting log the host can take. */

@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * Keeps snapshot transfers from filling a host's disks. A new member's snapshot must fit beside the other transfers and
  * the disk's reserve. A voter's may use most of the reserve, and goes before those of new members, because its group
  * may have no quorum without it. Thread safe; no disk is called under the lock.
+ *
+ * <p>The receiver checks the space again before each chunk.
  */
 public final class DiskSpace {
     /** The bytes that a snapshot has yet to take on one disk. */

@@ -12,6 +12,8 @@ import java.util.concurrent.TimeUnit;
  * <p>A paused process sends no reports either, and a new connection would not help it. It can be recognized: its kernel
  * still acknowledges packets, and it sends nothing on its own connection. Such time counts only towards the longer
  * frame timeout, which also covers a TCP proxy that has lost both connections.
+ *
+ * <p>The receiver reports the progress, because only it sees a large frame arrive on a slow link.
  */
 final class ProgressWatch {
     private final TransportContext context;

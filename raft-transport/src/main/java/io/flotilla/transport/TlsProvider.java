@@ -15,6 +15,9 @@ import javax.net.ssl.SSLParameters;
 /**
  * Chooses the implementation of TLS. BoringSSL copies less than the JDK's provider, but supports fewer algorithms and
  * parses certificates more strictly. So it runs only if it completes a handshake with the host's own credentials.
+ *
+ * <p>BoringSSL needs an exportable RSA, P-256 or P-384 key. The JDK's provider also runs if a CA has a key other than
+ * RSA or EC.
  */
 final class TlsProvider {
     private static final String NATIVE_NAME = "BoringSSL";

@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
  * appears in its host's health, hands over leadership if it can, and supplies no snapshot.
  *
  * <p>A snapshot that succeeds clears the mark, so snapshots must check all that lookups check.
+ *
+ * <p>The mark of an on-disk state survives restarts. The replica keeps the log that any member lacks, up to the limits
+ * of the disk and the log's index, because that member may be the only sound copy. Its group does not sleep.
  */
 public final class DamagedStateException extends UncheckedIOException {
     /** @param message names the damaged file or record */

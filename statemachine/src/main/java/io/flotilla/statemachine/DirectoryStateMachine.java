@@ -40,6 +40,9 @@ public interface DirectoryStateMachine extends AutoCloseable {
      * Reads the whole state, and checks it for damage. It directly follows {@link #open}, and only if the state has
      * just come from an import or from another host. Check {@code stop} every few seconds.
      *
+     * <p>A received directory that is damaged is fetched again. The replica starts as damaged only after the fourth in
+     * a row.
+     *
      * @throws DamagedStateException to mark the replica as damaged; it still starts. Other exceptions fail the start
      * @throws StoppedException if {@code stop} was signalled
      */

@@ -28,6 +28,8 @@ public interface StateMachine extends AutoCloseable {
     /**
      * Answers a query without changing the state. An exception fails only this read.
      * {@link StopSignal#ofLookup} tells a long lookup when nobody waits for it.
+     *
+     * <p>The lookups of a group take turns with its commands, about 20 ms at a time.
      */
     @Nullable
     Object lookup(Object query) throws Exception;

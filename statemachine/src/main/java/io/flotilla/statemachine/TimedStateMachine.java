@@ -59,6 +59,8 @@ public interface TimedStateMachine {
      *
      * <p>Called once per replica, on the thread that starts it. A value out of range fails the start.
      *
+     * <p>A timer entry that is already appended still fires.
+     *
      * @return milliseconds, from 0 (no grace period) to 3,600,000
      */
     default long timerGraceMs() {

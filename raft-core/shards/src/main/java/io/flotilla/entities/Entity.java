@@ -40,6 +40,10 @@ import org.jspecify.annotations.Nullable;
  * fails only that call: a command with {@link FlotillaException.CallFailed}, and a query with {@code LookupFailed}. A
  * message or a timer is then retried, with a growing pause.
  *
+ * <p>Under overload, a command with too little time left fails with the outcome {@code NOT_APPLIED} before it starts.
+ * If a caller times out, its handler's work is kept for up to 3 s, and an equal command of that client can take it.
+ * With a request id, only a repetition can: for a minute, unless another call of the id runs.
+ *
  * @param <S> the record of the state. Each change logs all of it, so keep a collection that grows in {@link Rows}
  */
 public abstract class Entity<S extends Record> {

@@ -27,6 +27,8 @@ import org.springframework.core.env.SystemEnvironmentPropertySource;
 /**
  * Finds Flotilla's properties in Spring's environment. A name may have a dash for any of its dots, and Spring Boot adds
  * its other relaxed forms. All names that its methods take are without the prefix.
+ *
+ * <p>An unknown variable fails the start if it resembles a setting. Any other is only logged.
  */
 record PropertyReader(Environment environment) {
     static final String PREFIX = "flotilla.";

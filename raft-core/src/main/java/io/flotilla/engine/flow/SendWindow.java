@@ -10,6 +10,9 @@ import java.util.ArrayDeque;
  *
  * <p>A sender that does not fill its window has room to at least double its rate in each round trip. An unused window
  * falls back to its floor, as TCP's does, because other peers may have taken over a shared line.
+ *
+ * <p>If a fast link suddenly becomes thin, up to one window of data is already queued ahead of the heartbeats. When
+ * that takes longer than an election timeout to drain, the followers elect another leader.
  */
 final class SendWindow {
     static final int MIN_BYTES = 64 << 10;

@@ -16,6 +16,9 @@ import java.util.List;
 /**
  * Suspends replicas until the {@link ElectionPacer} has slots for them, and decides which go first. Owned by the step
  * worker.
+ *
+ * <p>Groups with a waiting proposal or read go first; a wait in {@code ready} does not count. The counter
+ * {@code replicas_asleep} includes the queued replicas.
  */
 record ElectionScheduler(
         ElectionPacer pacer, ActiveReplicas groups, Timers timers, PeerIncarnations peers, HostPulses pulses) {

@@ -34,6 +34,8 @@ import org.slf4j.LoggerFactory;
  * <p>Safety argument. The check only delays or deletes a replica that is not active, and a query changes nothing on the
  * host that answers. A deleted replica was in term 1 with only its bootstrap entry, so it has neither voted nor
  * acknowledged an entry, and its tombstone keeps it from starting again.
+ *
+ * <p>The check takes one round trip, or about 3 s if a host has just gone down.
  */
 public final class BootstrapChecks {
     private static final Logger LOG = LoggerFactory.getLogger(BootstrapChecks.class);

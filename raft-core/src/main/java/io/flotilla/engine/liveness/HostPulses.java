@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * <p>When a replica stops, its worker sends a notice and raises its epoch. A receiver that sees an unexpected epoch has
  * missed a notice, or the sender has restarted; it then checks every group that relies on that host. So no message
  * needs to be reliable.
+ *
+ * <p>A leader that can send but not receive is replaced after about three election timeouts, plus its lease. Among
+ * thousands of groups, idle ones take longer.
  */
 public final class HostPulses {
     private static final int PULSES_PER_TIMEOUT = 3;

@@ -17,6 +17,9 @@ import org.slf4j.LoggerFactory;
  * Compacts the logs of one step worker's replicas. On-disk state machines sync, and entries that are both synced and
  * replicated to every member are discarded. Leaders announce the fully replicated index. They also do so for
  * in-memory state machines, whose replicas compact their own logs after a snapshot. Owned by the step worker.
+ *
+ * <p>A sync is not paced if it frees 1 MiB of log, if the log exceeds its budget, or if a state disk is within its
+ * reserve.
  */
 public final class Compaction {
     private static final Logger LOG = LoggerFactory.getLogger(Compaction.class);

@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Once requests have waited for {@link #OVERLOAD_NS}, the worker queues only as many as it starts in a second, and
  * refuses the rest. The queue can still hold one request per replica, unless starting that many would take over
  * {@link #MAX_QUEUE_SECONDS} at the highest rate of the last few seconds.
+ *
+ * <p>A request's timeout includes its time here. One that times out here has the outcome {@code NOT_APPLIED}, or
+ * {@code UNKNOWN} if another host has forwarded it.
  */
 public final class Admission {
     /** The interval at which the rate and the limit are updated. */

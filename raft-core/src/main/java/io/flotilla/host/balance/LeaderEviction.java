@@ -25,6 +25,10 @@ import java.util.function.Predicate;
  * Moves leaderships off this host while it is slow, or reaches fewer members of a group than another voter. The host
  * does that itself, also under placement, because a driver on another host would depend on the bad link. Owned by the
  * {@link LeaderBalancer}.
+ *
+ * <p>Links that are down count first, then slowness, then links that work again but are still in their wait. A leader
+ * first waits 3 s for the reports of the other hosts, and nothing moves on a tie. A group with a witness does not avoid
+ * a thin link between its two full voters, because each write would then have only one copy.
  */
 final class LeaderEviction {
     /**

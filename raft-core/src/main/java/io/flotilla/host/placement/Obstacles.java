@@ -26,6 +26,10 @@ import org.jspecify.annotations.Nullable;
  * What the driver has learned over several rounds: how long hosts have been down and replicas blocked, and which hosts
  * have failed to take a replica or a leadership. A new driver starts without this history. Owned by the driver's
  * thread.
+ *
+ * <p>If a new replica is declined or unreachable, or fails to open or restore, placement chooses another host or
+ * cancels the move. A restore continues if it is only slow, or has no alternative. If the leader cannot write its log,
+ * or no replica supplies a snapshot, another voter takes over; without one, the move waits.
  */
 final class Obstacles {
     private static final int MAX_LINES = 20;

@@ -4,6 +4,8 @@ package io.flotilla.host.placement;
  * Sizes the pages of a {@link HostReport}. All hosts answer a poll at once, and pulses cannot overtake a page. So a
  * page grows only while its transfer takes less than a round trip, beyond which a larger one gains little. Each poll
  * starts with the smallest size, because the link may have changed since the last.
+ *
+ * <p>A poll fetches about 140 bytes for each replica, and each batch of moves waits for one poll.
  */
 final class PageSize {
     static final int MIN_BYTES = 16 << 10;

@@ -22,6 +22,9 @@ import org.slf4j.LoggerFactory;
  * whether the group has removed them or was destroyed, and deletes them if so. It also tells placement which of them,
  * and of the damaged replicas, to replace, and restarts a replica that has waited for an upgrade that it no longer
  * needs, or for disk space. Thread safe.
+ *
+ * <p>Without a spare host, placement rebuilds such a replica in place, and the wait doubles each time. On a disk that
+ * is low on space, it does that only for a damaged replica.
  */
 public final class FailedReplicas {
     private static final Logger LOG = LoggerFactory.getLogger(FailedReplicas.class);

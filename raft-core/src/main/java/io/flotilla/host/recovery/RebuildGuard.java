@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  * voters that can serve. A failed or damaged replica is no copy, and needs only a serving quorum without it, with one
  * sound copy. A working learner is a copy. The caller makes the removal conditional on the membership that was checked,
  * so concurrent rebuilds cannot count on each other.
+ *
+ * <p>A draining host counts only for a replica that has failed.
  */
 record RebuildGuard(RecoveryContext host, MemberStates states, CopyVerifier verifier) {
 

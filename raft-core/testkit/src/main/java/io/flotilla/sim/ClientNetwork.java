@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The simulated transport of one client, and the faults of its paths. It also suffers the faults of the links of the
  * machine on which the client runs.
+ *
+ * <p>Its bandwidth is not limited.
  */
 public final class ClientNetwork implements ClientTransport {
     /** The address of a load balancer, which passes each connection to a random running host. */

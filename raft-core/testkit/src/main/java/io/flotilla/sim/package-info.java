@@ -9,6 +9,9 @@
  * add a workload, add a class in {@code io.flotilla.sim.work}, pass it in a {@link io.flotilla.sim.Setup}, and run it
  * with {@link io.flotilla.sim.Seeds}.
  *
+ * <p>A fault's class implements {@code FaultKind}. An invariant's class implements the {@code Checker} interfaces for
+ * the events that it needs.
+ *
  * <p>A test that scripts its own faults and checks uses a {@link io.flotilla.sim.Stage}.
  */
 @NullMarked

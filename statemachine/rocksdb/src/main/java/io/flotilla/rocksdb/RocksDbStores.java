@@ -91,6 +91,9 @@ public final class RocksDbStores implements AutoCloseable {
      * <p>Options that could make replicas differ are reset or refused, as the manual's page on RocksDB lists. A refused
      * option fails the start of a new replica with an {@link IllegalArgumentException} that names it. An existing
      * replica opens, and its host's health names the option.
+     *
+     * <p>The limit on open files follows a database's tables within 5 s, unless the function sets {@code maxOpenFiles}
+     * to another value than 256.
      */
     public RocksDbStores(Path root, long memoryBytes, Consumer<Options> adjust) {
         this(root, memoryBytes, defaultRowCacheBytes(memoryBytes), adjust);
@@ -161,6 +164,8 @@ public final class RocksDbStores implements AutoCloseable {
     /**
      * The free disk space with which the local replica of this group can give back the space of deleted data, and the
      * compactions that are about to start can run. Work that can wait should leave it free. Reads no file.
+     *
+     * <p>The result is the group's size and an eighth more, up to 577 MiB.
      */
     public long compactionBytes(long groupId) {
         return memtableLimit.databases().stream()

@@ -17,7 +17,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** What a {@link Router} knows about the owners of hashes, and the reads that keep that current. Thread safe. */
+/**
+ * What a {@link Router} knows about the owners of hashes, and the reads that keep that current. Thread safe.
+ *
+ * <p>The routes are read again when a call times out, or a read or a route is late. If the map does not answer in time
+ * either, a {@code RouteSurvey} collects them from the leaders of the groups.
+ */
 public final class Routes {
     /** After this time without an answer, a route may be outdated, or the map may have no quorum. */
     static final long LATE_MS = 1_000;

@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Safety argument. A relay counts as busy before it checks {@link #isPaused} for the last time. {@link #pause} ends
  * the wait only if it has paused all types before it asked the relay. So either no handler starts, or the host waits
  * for it.
+ *
+ * <p>The balancer does not wait like a drain. It leaves a group alone while a call takes longer than its recent ones
+ * did, or while those were very long.
  */
 public final class HandOverPauses implements LeaderCalls {
     private static final long POLL_MS = 20;

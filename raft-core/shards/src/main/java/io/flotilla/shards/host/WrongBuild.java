@@ -6,7 +6,11 @@ import io.flotilla.shards.machine.LeaderTask;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** Keeps a replica from leading once its data has shown the other kind of application. Thread safe. */
+/**
+ * Keeps a replica from leading once its data has shown the other kind of application. Thread safe.
+ *
+ * <p>Such a server can join with an empty disk. It then leads only while no other server can.
+ */
 public final class WrongBuild {
     /** Ends the retries for a replica that has stopped, or whose service is closed. */
     private static final long GIVE_UP_MS = 60_000;
