@@ -43,7 +43,12 @@ final class Episode extends CounterHosts {
     }
 
     Episode(long seed, Invariant invariant, boolean registry, long logBudgetBytes, InternalLimits limits) {
-        this(draw(seed, logBudgetBytes, limits), invariant, registry);
+        this(draw(seed, logBudgetBytes, limits, true), invariant, registry);
+    }
+
+    /** An episode in which {@link Stage#setLoss} drops single frames. The others ignore that call, as TCP would. */
+    static Episode withLossyLinks(long seed, Invariant invariant, InternalLimits limits) {
+        return new Episode(draw(seed, 0, limits, false), invariant, false);
     }
 
     private Episode(Drawn drawn, Invariant invariant, boolean registry) {
@@ -55,7 +60,7 @@ final class Episode extends CounterHosts {
 
     private record Drawn(SeededNumbers numbers, EngineConfig engine, Stage stage) {}
 
-    private static Drawn draw(long seed, long logBudgetBytes, InternalLimits limits) {
+    private static Drawn draw(long seed, long logBudgetBytes, InternalLimits limits, boolean isTcp) {
         SeededNumbers numbers = new SeededNumbers(seed ^ 0xE915_0DE0L);
         EngineConfig engine = EngineConfig.DEFAULT
                 .withWorkers((int) numbers.pick(1, 2, 4), (int) numbers.pick(1, 2))
@@ -64,7 +69,7 @@ final class Episode extends CounterHosts {
                 .withLogBudgetBytes(logBudgetBytes);
         Shape shape = Shape.plain()
                 .with(Setting.HOSTS, HOSTS.size())
-                .with(Setting.TCP, 1)
+                .with(Setting.TCP, isTcp ? 1 : 0)
                 .with(Setting.CPU_US, numbers.pick(10, 300))
                 .with(Setting.DISK_US, numbers.pick(50, 1000, 5000))
                 .with(Setting.NET_US, numbers.pick(50, 500, 2000))

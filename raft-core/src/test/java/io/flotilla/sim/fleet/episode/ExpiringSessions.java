@@ -5,6 +5,7 @@ import static io.flotilla.sim.fleet.episode.OrderedWrites.MEMBERS;
 
 import io.flotilla.GroupCaller;
 import io.flotilla.client.Session;
+import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.fleet.SessionCount;
 import io.flotilla.sim.check.Invariant;
 import java.util.List;
@@ -27,7 +28,7 @@ final class ExpiringSessions {
     }
 
     static void run(long seed) {
-        try (Episode episode = new Episode(seed, Invariant.SESSIONS_EXPIRE, false)) {
+        try (Episode episode = Episode.withLossyLinks(seed, Invariant.SESSIONS_EXPIRE, InternalLimits.PRODUCTION)) {
             new ExpiringSessions(episode).run();
         }
     }

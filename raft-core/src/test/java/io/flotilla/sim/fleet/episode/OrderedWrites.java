@@ -65,7 +65,7 @@ final class OrderedWrites {
     }
 
     static void run(long seed) {
-        try (Episode episode = new Episode(seed, Invariant.CALL_ORDER, false, 0, withFewSessions())) {
+        try (Episode episode = Episode.withLossyLinks(seed, Invariant.CALL_ORDER, withFewSessions())) {
             OrderedWrites group = new OrderedWrites(episode);
             for (int round = 0; round < ROUNDS; round++) {
                 group.writeUnder(group.draw(EnumSet.allOf(Fault.class)), episode.numbers.pick(10, 500));
