@@ -1,7 +1,6 @@
 package io.flotilla;
 
 import java.util.List;
-import java.util.Objects;
 
 /** A health or a status, whose problems can be selected by their kind. */
 public interface ProblemReport {
@@ -18,11 +17,6 @@ public interface ProblemReport {
     /** Whether a problem has this kind. */
     default boolean has(ProblemKind kind) {
         return !problemsOf(kind).isEmpty();
-    }
-
-    /** Whether a problem has this kind and this {@link Problem#group}. */
-    default boolean has(ProblemKind kind, long group) {
-        return problemsOf(kind).stream().anyMatch(problem -> Objects.equals(problem.group(), group));
     }
 
     /** Whether a problem has this kind and this {@link Problem#host}. */

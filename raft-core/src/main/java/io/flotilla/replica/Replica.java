@@ -681,11 +681,16 @@ public final class Replica extends Scheduled {
 
     /** Disables this replica until its next start, without a quarantine. */
     public void disable(String reason, @Nullable Throwable cause) {
+        disable(ProblemKind.REPLICA_FAILED, reason, cause);
+    }
+
+    /** As {@link #disable(String, Throwable)}, for a cause that has a kind of its own. */
+    public void disable(ProblemKind kind, String reason, @Nullable Throwable cause) {
         if (failure != null) {
             return;
         }
         failure = reason;
-        status.publishFailure(reason);
+        status.publishFailure(kind, reason);
         raft.evictEntries();
         feed.discard();
         requests().failAll(reason, cause);

@@ -460,7 +460,11 @@ public final class ReplicaHandle {
 
     /** Publishes that the replica is disabled until its next start. */
     public void publishFailure(String reason) {
-        publishPhase(ReplicaPhase.FAILED, ProblemKind.REPLICA_FAILED, "failed: " + reason);
+        publishFailure(ProblemKind.REPLICA_FAILED, reason);
+    }
+
+    void publishFailure(ProblemKind kind, String reason) {
+        publishPhase(ReplicaPhase.FAILED, kind, "failed: " + reason);
     }
 
     /** Publishes why an initial member still waits. Its phase stays. */

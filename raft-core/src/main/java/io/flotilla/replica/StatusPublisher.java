@@ -118,9 +118,9 @@ final class StatusPublisher {
     }
 
     /** Publishes that the replica is disabled and knows no leader. */
-    void publishFailure(String reason) {
+    void publishFailure(ProblemKind kind, String reason) {
         if (!handle.isRemoved()) {
-            handle.publishFailure(reason);
+            handle.publishFailure(kind, reason);
         }
         handle.publishLeader(new LeaderInfo(replica.key().groupId(), 0, "", raft.term()));
     }

@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.flotilla.NodeHost;
 import io.flotilla.ProblemKind;
+import io.flotilla.Problems;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
@@ -74,7 +75,7 @@ public final class SoloHost implements AutoCloseable {
     }
 
     public void awaitProblem(ProblemKind kind, long group) {
-        await().atMost(TIMEOUT).until(() -> host.health().has(kind, group));
+        await().atMost(TIMEOUT).until(() -> Problems.names(host.health(), kind, group));
     }
 
     public void awaitStatus(String text) {

@@ -3,6 +3,7 @@ package io.flotilla.progress;
 import static io.flotilla.progress.Deployment.TIMEOUT;
 
 import io.flotilla.ProblemKind;
+import io.flotilla.Problems;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.placement.PlacementConfig;
 import java.util.List;
@@ -32,8 +33,8 @@ class ForceDestroyTest {
                     "the replica on h3 is deleted or reported",
                     () -> hosts.host(3).groups().recorded().stream().noneMatch(replica -> replica.groupId() == 1)
                             || members.stream()
-                                    .anyMatch(host ->
-                                            hosts.stage.host(host).health().has(ProblemKind.REGISTRY_BLOCKED, 1)),
+                                    .anyMatch(host -> Problems.names(
+                                            hosts.stage.host(host).health(), ProblemKind.REGISTRY_BLOCKED, 1)),
                     30_000);
         }
     }

@@ -68,17 +68,26 @@ class SummariesTest {
     }
 
     @Test
-    void kindsAndHostsTellProblemsApartButTextsDoNot() {
+    void kindsAndHostsTellProblemsApartButNumbersDoNot() {
         List<Problem> problems = problems(
                 1_000,
-                group -> new Problem(ProblemKind.MEMBER_SILENT, (long) group, 2L, "node-" + group % 2, unique(group)));
-        problems.add(Problem.ofGroup(ProblemKind.QUARANTINED, 7, unique(1)));
+                group -> new Problem(ProblemKind.MEMBER_SILENT, (long) group, 2L, "node-" + group % 2, "at " + group));
+        problems.add(new Problem(ProblemKind.MEMBER_BEHIND, 7L, 2L, "node-1", "at 7"));
 
         assertThat(ProblemSummary.lines(problems))
                 .containsExactly(
-                        unique(1) + " (and 499 more like it: groups 3, 5, 7, 9, 11, …)",
-                        unique(2) + " (and 499 more like it: groups 4, 6, 8, 10, 12, …)",
-                        unique(1));
+                        "at 1 (and 499 more like it: groups 3, 5, 7, 9, 11, …)",
+                        "at 2 (and 499 more like it: groups 4, 6, 8, 10, 12, …)",
+                        "at 7");
+    }
+
+    @Test
+    void commonCauseDoesNotHideAnotherOfTheSameKind() {
+        List<Problem> problems = problems(6, group -> Problem.ofGroup(ProblemKind.QUARANTINED, group, "bad price"));
+        problems.add(Problem.ofGroup(ProblemKind.QUARANTINED, 7, "I/O error"));
+
+        assertThat(ProblemSummary.lines(problems))
+                .containsExactly("bad price (and 5 more like it: groups 2, 3, 4, 5, 6)", "I/O error");
     }
 
     @Test
@@ -88,11 +97,16 @@ class SummariesTest {
         Problem quarantine = Problem.ofGroup(ProblemKind.QUARANTINED, 99, "any");
         problems.add(quarantine);
 
-        assertThat(ProblemSummary.of(problems)).hasSize(51).endsWith(quarantine);
+        assertThat(ProblemSummary.of(problems)).hasSize(32 + 1 + 1).contains(quarantine);
     }
 
     @Test
-    void causesOfTheLogAreBounded() {
+    void causesAreBounded() {
+        List<Problem> summary = ProblemSummary.of(
+                problems(1_000, group -> Problem.ofGroup(ProblemKind.QUARANTINED, group, unique(group))));
+        assertThat(summary).hasSize(33);
+        assertThat(summary.getLast().kind()).isEqualTo(ProblemKind.OMITTED);
+        assertThat(summary.getLast().text()).startsWith("968 more problems have other causes, such as: " + unique(33));
 
         IntStream.rangeClosed(1, 1_000).forEach(group -> log.warn(logger, group, unique(group)));
         assertThat(takeLogged(10)).hasSize(64 + 5 + 1);

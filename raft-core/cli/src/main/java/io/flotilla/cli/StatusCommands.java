@@ -191,10 +191,12 @@ final class StatusCommands {
                             + (server.leaving() ? " is leaving: " : " is joining groups: ")
                             + server.moves());
                 }
-                server.report().problemValues().stream()
-                        .filter(problem -> problem.kind() != ProblemKind.WARNING)
+                List<String> warnings = server.report().problemsOf(ProblemKind.WARNING).stream()
                         .map(Problem::text)
-                        .filter(text -> !status.problems().contains(text))
+                        .toList();
+                server.report().problems().stream()
+                        .filter(text ->
+                                !warnings.contains(text) && !status.problems().contains(text))
                         .forEach(text -> lines.add(server.id() + ": " + text));
                 if (server.up()
                         && !server.report().ready()

@@ -12,6 +12,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Makes the {@link ClusterStatus.Report} of this server. Thread safe. */
 final class LocalReport {
@@ -37,7 +38,7 @@ final class LocalReport {
     ClusterStatus.Report get() {
         HostHealth health = source.get();
         HostInfo info = server.host().info();
-        List<Problem> all = ProblemSummary.of(health.problemValues());
+        List<Problem> all = ServerHealth.linesOf(health.problemValues());
         List<Problem> problems =
                 new ArrayList<>(all.stream().limit(MAX_PROBLEMS).toList());
         if (all.size() > MAX_PROBLEMS) {
@@ -64,7 +65,14 @@ final class LocalReport {
                 warnings,
                 server.extensions().pendingWork(),
                 !state.complete(),
-                problems);
+                problems.stream().flatMap(line -> valuesOf(line, health)).toList());
+    }
+
+    /** The silent members share a line, but each host keeps its value. */
+    private static Stream<Problem> valuesOf(Problem line, HostHealth health) {
+        return line.kind() == ProblemKind.MEMBER_SILENT
+                ? ProblemSummary.of(health.problemsOf(line.kind())).stream()
+                : Stream.of(line);
     }
 
     private long logFreeBytes() {

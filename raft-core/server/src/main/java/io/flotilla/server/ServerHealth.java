@@ -32,19 +32,15 @@ final class ServerHealth {
      * What makes a line of the log a repetition.
      *
      * @param kind null for a warning
-     * @param subject a problem's host, or else its group; without both, the text without its numbers
+     * @param cause the text without its numbers
      */
-    private record LogKey(@Nullable ProblemKind kind, String subject) {
-        static LogKey of(Problem problem) {
-            return problem.host() != null
-                    ? new LogKey(problem.kind(), problem.host())
-                    : problem.group() != null
-                            ? new LogKey(problem.kind(), problem.group().toString())
-                            : ofText(problem.kind(), problem.text());
+    record LogKey(@Nullable ProblemKind kind, @Nullable String host, String cause) {
+        LogKey {
+            cause = cause.replaceAll("\\b[0-9]+", "");
         }
 
-        static LogKey ofText(@Nullable ProblemKind kind, String text) {
-            return new LogKey(kind, text.replaceAll("\\b[0-9]+", ""));
+        static LogKey of(Problem problem) {
+            return new LogKey(problem.kind(), problem.host(), problem.text());
         }
     }
 
@@ -90,7 +86,7 @@ final class ServerHealth {
         boolean serves = agent.isServing();
         List<Problem> problems = new ArrayList<>(agent.problems());
         problems.addAll(server.extensions().problems());
-        problems.addAll(mergeSilentMembers(host.problemValues()));
+        problems.addAll(host.problemValues());
         problems.addAll(audit.problems());
         problems.addAll(clocks.problems());
         String outdated = server.identity().failure();
@@ -103,7 +99,7 @@ final class ServerHealth {
         return new HostHealth(
                 host.live(),
                 stopped.isReady(host) && serves,
-                ProblemSummary.lines(problems),
+                linesOf(problems).stream().map(Problem::text).toList(),
                 host.breakdown(),
                 host.unreadyGroups(),
                 host.missingReplicas().stream()
@@ -113,11 +109,14 @@ final class ServerHealth {
                 problems);
     }
 
-    /** A server that is down is silent in every group, and the status names that server anyway. */
-    private static List<Problem> mergeSilentMembers(List<Problem> problems) {
+    /**
+     * One problem for each line that an operator reads. All silent members share a line, because a server that is down
+     * is silent in every group, and the status names that server anyway.
+     */
+    static List<Problem> linesOf(List<Problem> problems) {
         Map<Boolean, List<Problem>> silent = problems.stream()
                 .collect(Collectors.partitioningBy(problem -> problem.kind() == ProblemKind.MEMBER_SILENT));
-        List<Problem> merged = new ArrayList<>(silent.getOrDefault(false, List.of()));
+        List<Problem> merged = new ArrayList<>(ProblemSummary.of(silent.getOrDefault(false, List.of())));
         long groups = silent.getOrDefault(true, List.of()).stream()
                 .map(Problem::group)
                 .distinct()
@@ -156,12 +155,11 @@ final class ServerHealth {
     private void logChanges() {
         Map<LogKey, String> now = new LinkedHashMap<>();
         try {
-            List<Problem> problems = ProblemSummary.of(get().problemValues());
-
-            problems.forEach(problem -> now.putIfAbsent(LogKey.of(problem), "problem: " + problem.text()));
-            warnings().forEach(text -> now.putIfAbsent(LogKey.ofText(null, text), "warning: " + text));
+            linesOf(get().problemValues())
+                    .forEach(problem -> now.putIfAbsent(LogKey.of(problem), "problem: " + problem.text()));
+            warnings().forEach(text -> now.putIfAbsent(new LogKey(null, null, text), "warning: " + text));
         } catch (RuntimeException e) {
-            now.put(new LogKey(null, ""), "its health cannot be read: " + e);
+            now.put(new LogKey(null, null, ""), "its health cannot be read: " + e);
         }
         boolean hadProblems = hasProblem(logged);
         logged.retainAll(now.keySet());

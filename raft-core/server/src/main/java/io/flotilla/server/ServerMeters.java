@@ -10,6 +10,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.DoubleSupplier;
@@ -17,6 +18,22 @@ import org.jspecify.annotations.Nullable;
 
 /** The meters of a server in one registry, which is the application's or that of the {@link Monitor}. Thread safe. */
 final class ServerMeters implements Meters, AutoCloseable {
+    /** Only a status has these kinds, and a server's health never does. A series would always claim 0. */
+    private static final EnumSet<ProblemKind> ONLY_IN_STATUS = EnumSet.of(
+            ProblemKind.NO_QUORUM,
+            ProblemKind.QUORUM_LOST,
+            ProblemKind.GROUP_STOPPED,
+            ProblemKind.COMMAND_FAILED,
+            ProblemKind.SERVER_DOWN,
+            ProblemKind.METADATA_UNAVAILABLE,
+            ProblemKind.SHARD_UNAVAILABLE,
+            ProblemKind.STATUS_INCOMPLETE,
+            ProblemKind.KEYS_TOO_LARGE,
+            ProblemKind.MOVES_SUSPENDED,
+            ProblemKind.WARNING,
+            ProblemKind.OMITTED,
+            ProblemKind.UNKNOWN);
+
     private final MeterRegistry registry;
     private final Tags tags;
     private final FlotillaMetrics engine;
@@ -64,7 +81,7 @@ final class ServerMeters implements Meters, AutoCloseable {
                 "flotilla.server.problems",
                 "Problems that flotilla status lists for this server",
                 () -> source.get().problems().size());
-        for (ProblemKind kind : ProblemKind.values()) {
+        for (ProblemKind kind : EnumSet.complementOf(ONLY_IN_STATUS)) {
             registered.add(Gauge.builder("flotilla.server.has.problem", () -> source.had(kind) ? 1 : 0)
                     .description("1 if this server has a problem of this kind")
                     .tags(tags.and("kind", kind.name()))

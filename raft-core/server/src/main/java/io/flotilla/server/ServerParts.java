@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,12 +54,17 @@ record ServerParts(
                 .toList();
     }
 
-    /** An extension's id may be an ordinary number, so it is replaced only in a text about that {@code group}. */
+    /**
+     * Names a system group where a text first mentions it as a group or in a replica's key. A later mention, or one in
+     * the problem of another {@code group}, may be part of a user's text.
+     */
     static String withNames(String text, @Nullable Long group, Map<Long, String> names) {
         String named = text;
         for (Map.Entry<Long, String> each : names.entrySet()) {
-            if (each.getKey().equals(group) || ReservedGroups.contains(each.getKey())) {
-                named = named.replace(each.getKey().toString(), each.getValue());
+            if (group == null || group.equals(each.getKey())) {
+                named = named.replaceFirst(
+                        "(?<=group )" + each.getKey() + "\\b|(?<=\\[)" + each.getKey() + "(?=:[0-9]+])",
+                        Matcher.quoteReplacement(each.getValue()));
             }
         }
         return named;

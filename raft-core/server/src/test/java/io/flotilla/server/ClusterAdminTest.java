@@ -12,6 +12,7 @@ import io.flotilla.Outcome;
 import io.flotilla.ProblemKind;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -138,7 +139,8 @@ class ClusterAdminTest {
         admin.drain("c", TIMEOUT);
         cluster.throwing.add("c");
         cluster.write(3);
-        cluster.awaitStatus(status -> status.has(ProblemKind.QUARANTINED, 3));
+        cluster.awaitStatus(status -> status.problemsOf(ProblemKind.QUARANTINED).stream()
+                .anyMatch(problem -> Objects.equals(problem.group(), 3L)));
         cluster.throwing.clear();
 
         assertThat(admin.resume("c", TIMEOUT).started()).containsExactly(3L);

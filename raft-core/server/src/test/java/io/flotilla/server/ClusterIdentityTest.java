@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.agrona.IoUtil;
 import org.jspecify.annotations.Nullable;
@@ -181,7 +182,8 @@ class ClusterIdentityTest {
                 host.discard(2);
             }
             cluster.start("a");
-            assertThat(cluster.awaitStatus(status -> status.has(ProblemKind.DATA_LOST, ReservedGroups.SERVERS))
+            assertThat(cluster.awaitStatus(status -> status.problemsOf(ProblemKind.DATA_LOST).stream()
+                                    .anyMatch(problem -> Objects.equals(problem.group(), ReservedGroups.SERVERS)))
                             .problems())
                     .anyMatch(line -> line.matches(".*system group.*restore a backup"));
             cluster.awaitStatus(status -> status.problems().toString().contains("flotilla abandon"));

@@ -166,7 +166,9 @@ class RecoveryBesideAClusterTest {
                     .untilAsserted(() ->
                             ALL.forEach(id -> assertThat(cluster.server(id).health())
                                     .as(id)
-                                    .matches(health -> health.live() && !health.has(ProblemKind.REPLICA_FAILED))));
+                                    .matches(health -> health.live()
+                                            && !health.has(ProblemKind.REPLICA_FAILED)
+                                            && !health.has(ProblemKind.CONFLICTING_GROUP))));
             assertAllServe();
         }
     }

@@ -84,8 +84,7 @@ class RecoveryTest {
         awaitProblem(cluster.start("c"), ProblemKind.OUTDATED_DATA);
         awaitProblem(cluster.server("c"), back.cluster());
         cluster.awaitStatus(status -> status.problems().toString().contains("move its directories aside")
-                && status.servers().stream().anyMatch(each -> each.report().has(ProblemKind.MEMBER_SILENT))
-                && status.servers().stream().noneMatch(each -> each.report().has(ProblemKind.MEMBER_SILENT, "c")));
+                && status.servers().stream().anyMatch(each -> each.report().has(ProblemKind.MEMBER_SILENT, "c")));
     }
 
     @Test

@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
@@ -96,7 +97,8 @@ class ShardFaultsTest extends ShardFaults {
 
         for (String id : HOSTS) {
             assertThat(cluster.await(cluster.on(id).status(TIMEOUT)))
-                    .matches(status -> status.has(ProblemKind.SHARD_WORK_WAITS, Shards.MAP_GROUP));
+                    .matches(status -> status.problemsOf(ProblemKind.SHARD_WORK_WAITS).stream()
+                            .anyMatch(problem -> Objects.equals(problem.group(), Shards.MAP_GROUP)));
         }
     }
 

@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -187,7 +188,8 @@ class ShardsTest {
                         e -> assertThat(e.outcome()).isEqualTo(Outcome.APPLIED));
         moving.forEach(key -> write(shards, key, "1,"));
         assertThat(cluster.await(shards.status(TIMEOUT)))
-                .matches(found -> found.has(ProblemKind.SHARD_UNAVAILABLE, FIRST));
+                .matches(found -> found.problemsOf(ProblemKind.SHARD_UNAVAILABLE).stream()
+                        .anyMatch(problem -> Objects.equals(problem.group(), FIRST)));
 
         assertThat(cluster.await(shards.resize(2, TIMEOUT)).remaining()).isZero();
         assertThatThrownBy(() -> cluster.await(replaced)).hasMessageContaining("has replaced");

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.LeaderInfo;
+import io.flotilla.Problem;
 import io.flotilla.ProblemKind;
 import io.flotilla.entities.Command;
 import io.flotilla.entities.Context;
@@ -185,6 +186,10 @@ class SlowHandlersTest extends ShardFaults {
         }
         assertThat(cluster.problems(ProblemKind.HANDLER_HUNG)).isNotEmpty();
         assertThat(cluster.problems().toString()).contains("1 of 256").doesNotContain("job/bad");
+        assertThat(cluster.up().stream()
+                        .flatMap(id -> new ShardServer(cluster.service(id), (_, _) -> {}).problems().stream()))
+                .containsExactlyElementsOf(
+                        cluster.problems().stream().map(Problem::text).toList());
         assertThat(runs).containsExactly("bad");
 
         cluster.stage.runFor(10_000);

@@ -74,7 +74,7 @@ public final class BootstrapConflicts {
         if (running == null) {
             ours.publishWaiting(message);
         } else if (isEmpty(running) && (other.hasCommands() || !isKnown)) {
-            running.disable(message, null);
+            running.disable(ProblemKind.CONFLICTING_GROUP, message, null);
         } else {
             running.overrideStatus(new Symptom(ProblemKind.CONFLICTING_GROUP, 0, fromHost, message));
         }

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.Problem;
 import io.flotilla.ProblemKind;
+import io.flotilla.Problems;
 import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
@@ -54,6 +56,9 @@ class BootstrapConflictTest {
         assertThat(stage.runUntil(() -> host.info(1).role().equals("failed"), 10_000))
                 .as(host.status())
                 .isTrue();
+        assertThat(host.info(1).problemValues())
+                .extracting(Problem::kind)
+                .containsExactly(ProblemKind.CONFLICTING_GROUP);
         assertThat(sim.failure(host.propose(1, new byte[1], TIMEOUT, Routing.FORWARD)))
                 .isInstanceOf(FlotillaException.Unavailable.class)
                 .hasMessageContaining("{3=h3}")
@@ -100,7 +105,7 @@ class BootstrapConflictTest {
         awaitFailed(sim.host(1));
         awaitFailed(sim.host(2));
         assertThat(sim.await(sim.propose(3, 1, "second")).value()).isEqualTo(2);
-        sim.until(() -> third.health().has(ProblemKind.CONFLICTING_GROUP, 1)
+        sim.until(() -> Problems.names(third.health(), ProblemKind.CONFLICTING_GROUP, 1)
                 && third.status().contains("{1=h1, 2=h2, 3=h3}"));
     }
 

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.ProblemKind;
+import io.flotilla.Problems;
 import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord;
 import io.flotilla.config.EngineConfig;
@@ -53,7 +54,7 @@ class IdentityTest {
         NodeHost back = sim.startHost(1, CounterMachine.factory());
         sim.stage.runFor(5_000);
         assertThat(back.info(1).role()).isEqualTo("waiting");
-        assertThat(back.health()).matches(found -> found.has(ProblemKind.AWAITING_MEMBERS, 1));
+        assertThat(back.health()).matches(found -> Problems.names(found, ProblemKind.AWAITING_MEMBERS, 1));
         assertThat(back.status()).contains("h2").contains("h3");
         assertThat(sim.host(2).health()).matches(found -> found.has(ProblemKind.PEER_REFUSED, "h1"));
 
@@ -67,7 +68,7 @@ class IdentityTest {
         sim.startHost(1, CounterMachine.factory());
         sim.startHost(2, CounterMachine.factory());
         sim.stage.runFor(10_000);
-        assertThat(sim.host(1).health()).matches(found -> found.has(ProblemKind.AWAITING_MEMBERS, 1));
+        assertThat(sim.host(1).health()).matches(found -> Problems.names(found, ProblemKind.AWAITING_MEMBERS, 1));
         assertThat(sim.host(1).status()).contains("h3");
         sim.startHost(3, CounterMachine.factory());
         sim.awaitReady();
@@ -126,7 +127,7 @@ class IdentityTest {
         cluster.runFor(5_000);
         assertThat(cluster.hosts().values()).allSatisfy(host -> {
             assertThat(host.leader(1).isKnown()).isFalse();
-            assertThat(host.health()).matches(found -> found.has(ProblemKind.CONFLICTING_GROUP, 1));
+            assertThat(host.health()).matches(found -> Problems.names(found, ProblemKind.CONFLICTING_GROUP, 1));
             assertThat(host.status()).contains("addMember");
         });
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.GroupInfo;
 import io.flotilla.ProblemKind;
+import io.flotilla.Problems;
 import io.flotilla.fleet.Fleet;
 import java.util.List;
 import java.util.Map;
@@ -39,8 +40,8 @@ class RebuildObstaclesTest {
         assertThat(fleet.failure(rebuild())).hasMessageContaining("deleteState fails");
         var unused = fleet.host(1).addMember(1, "h3", "", LONG);
         fleet.stage.runFor(10_000);
-        assertThat(fleet.host(3).health()).matches(found -> found.has(ProblemKind.JOIN_FAILED, 1));
-        assertThat(fleet.host(3).health()).matches(found -> found.has(ProblemKind.DELETION_FAILED, 1));
+        assertThat(fleet.host(3).health()).matches(found -> Problems.names(found, ProblemKind.JOIN_FAILED, 1));
+        assertThat(fleet.host(3).health()).matches(found -> Problems.names(found, ProblemKind.DELETION_FAILED, 1));
         fleet.cleanupFails = false;
         assertReadyOnlyOnceRebuilt();
     }

@@ -7,6 +7,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Problem;
 import io.flotilla.ProblemKind;
+import io.flotilla.Problems;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
@@ -225,7 +226,7 @@ public class FaultTest {
         sim.awaitReady();
         assertThat(sim.await(sim.propose(2, 1, "poison")).index()).isPositive();
         sim.stage.runFor(3_000);
-        assertThat(sim.host(1).health()).matches(found -> found.has(ProblemKind.QUARANTINED, 1));
+        assertThat(sim.host(1).health()).matches(found -> Problems.names(found, ProblemKind.QUARANTINED, 1));
         assertThat(sim.host(1).status()).contains("poison at");
         assertThat(sim.await(sim.propose(1, 1, "forwarded")).index()).isPositive();
         assertThat(sim.await(sim.propose(2, 1, "the others go on")).index()).isPositive();
@@ -287,7 +288,7 @@ public class FaultTest {
         sim.startHost(1, onDisk(false, made::add));
         assertThat(made).containsExactly(2L);
         sim.stage.runFor(3_000);
-        assertThat(sim.host(1).health()).matches(found -> found.has(ProblemKind.QUARANTINED, 1));
+        assertThat(sim.host(1).health()).matches(found -> Problems.names(found, ProblemKind.QUARANTINED, 1));
         assertThat(sim.host(1).status()).contains("poison at");
         assertThat(sim.host(1).info(2).status()).isEqualTo("ok");
         assertThat(sim.await(sim.propose(1, 1, "forwarded")).index()).isPositive();

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.HostHealth;
 import io.flotilla.ProblemKind;
+import io.flotilla.Problems;
 import io.flotilla.Routing;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.GroupConfig;
@@ -135,7 +136,7 @@ class ImpairedClusterTest {
             fleet.stage.runFor(10_000);
         }
         assertThat(fleet.host(3).health().ready()).as(fleet.host(3)::status).isTrue();
-        assertThat(fleet.host(3).health()).matches(found -> found.has(ProblemKind.REBUILDING, 1));
+        assertThat(fleet.host(3).health()).matches(found -> Problems.names(found, ProblemKind.REBUILDING, 1));
 
         fleet.start(2);
         fleet.until(() -> !fleet.host(3).health().ready(), 120_000);

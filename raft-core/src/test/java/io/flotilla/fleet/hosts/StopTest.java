@@ -7,6 +7,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.ProblemKind;
+import io.flotilla.Problems;
 import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
@@ -121,7 +122,7 @@ class StopTest {
         sim.awaitReady();
         sim.await(sim.propose(2, 1, "poison"));
         sim.stage.runFor(3_000);
-        assertThat(sim.host(1).health()).matches(found -> found.has(ProblemKind.QUARANTINED, 1));
+        assertThat(sim.host(1).health()).matches(found -> Problems.names(found, ProblemKind.QUARANTINED, 1));
         sim.await(sim.host(1).groups().stopReplica(1));
         assertThat(sim.host(1).info().groups()).isEmpty();
         assertThat(sim.await(sim.propose(2, 1, "the others go on")).value()).isEqualTo(2);

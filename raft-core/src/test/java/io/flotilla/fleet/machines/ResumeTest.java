@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.ProblemKind;
+import io.flotilla.Problems;
 import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
@@ -77,12 +78,12 @@ class ResumeTest {
         sim.await(sim.host(1).groups().resume(1));
         sim.host(1).startReplica(1, FaultTest.onDisk(true, group -> {}));
         sim.stage.runFor(1_000);
-        assertThat(sim.host(1).health()).matches(found -> found.has(ProblemKind.QUARANTINED, 1));
+        assertThat(sim.host(1).health()).matches(found -> Problems.names(found, ProblemKind.QUARANTINED, 1));
         assertThat(sim.host(1).status()).contains("poison at");
         sim.stage.crash("h1");
         sim.startHost(1, FaultTest.onDisk(false, group -> {}));
         sim.stage.runFor(1_000);
-        assertThat(sim.host(1).health()).matches(found -> found.has(ProblemKind.QUARANTINED, 1));
+        assertThat(sim.host(1).health()).matches(found -> Problems.names(found, ProblemKind.QUARANTINED, 1));
         assertThat(sim.host(1).status()).contains("poison at");
     }
 

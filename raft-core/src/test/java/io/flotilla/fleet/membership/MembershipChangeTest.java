@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.ProblemKind;
+import io.flotilla.Problems;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.CatchUpScenario;
@@ -48,7 +49,7 @@ class MembershipChangeTest {
         started();
         NodeHost fourth = join(4);
         CompletableFuture<?> ready = fourth.ready(1, TIMEOUT);
-        assertThat(fourth.health()).matches(found -> found.has(ProblemKind.JOIN_PENDING, 1));
+        assertThat(fourth.health()).matches(found -> Problems.names(found, ProblemKind.JOIN_PENDING, 1));
         Membership now = sim.await(sim.host(2).addMember(1, "h4", "h4:1", TIMEOUT));
         assertThat(now.voters().values()).containsExactly("h1", "h2", "h3", "h4");
         sim.await(ready);

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.NodeHost;
 import io.flotilla.Problem;
 import io.flotilla.ProblemKind;
+import io.flotilla.Problems;
 import io.flotilla.Routing;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
@@ -205,7 +206,7 @@ class BlockedMoveTest {
                 .containsOnlyKeys(1L);
         fleet.stage.runFor(5000);
 
-        assertThat(host.health()).matches(found -> found.has(ProblemKind.START_FAILED, 1));
+        assertThat(host.health()).matches(found -> Problems.names(found, ProblemKind.START_FAILED, 1));
     }
 
     @Test

@@ -12,6 +12,7 @@ import io.flotilla.Groups;
 import io.flotilla.Outcome;
 import io.flotilla.Problem;
 import io.flotilla.ProblemKind;
+import io.flotilla.Problems;
 import io.flotilla.Routing;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.GroupConfig;
@@ -75,8 +76,7 @@ class GroupRegistryTest {
     }
 
     private boolean reports(ProblemKind kind, long group) {
-        return fleet.stage.hosts().values().stream()
-                .anyMatch(host -> host.health().has(kind, group));
+        return fleet.stage.hosts().values().stream().anyMatch(host -> Problems.names(host.health(), kind, group));
     }
 
     private List<Problem> problems() {

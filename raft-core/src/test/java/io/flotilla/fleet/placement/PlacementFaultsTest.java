@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
 import io.flotilla.ProblemKind;
+import io.flotilla.Problems;
 import io.flotilla.ReplicaRole;
 import io.flotilla.Routing;
 import io.flotilla.config.GroupConfig;
@@ -65,7 +66,7 @@ class PlacementFaultsTest {
         fleet.failingToOpen.add("h4");
         fleet.await(fleet.host(1).groups().findLeader(1, TIMEOUT));
         var added = fleet.host(1).addMember(1, "h4", "", TIMEOUT);
-        fleet.until(() -> fleet.host(4).health().has(ProblemKind.JOIN_FAILED, 1));
+        fleet.until(() -> Problems.names(fleet.host(4).health(), ProblemKind.JOIN_FAILED, 1));
         assertThat(fleet.host(4).status()).contains("too many open files");
 
         fleet.failingToOpen.clear();
@@ -140,7 +141,7 @@ class PlacementFaultsTest {
         fleet.create(100, 3);
         configure(3, "h1", "h2", "h4");
 
-        fleet.until(() -> fleet.host(1).health().has(ProblemKind.MOVE_BLOCKED, 100));
+        fleet.until(() -> Problems.names(fleet.host(1).health(), ProblemKind.MOVE_BLOCKED, 100));
     }
 
     @Test
@@ -151,7 +152,7 @@ class PlacementFaultsTest {
         assertThat(host.groups().startAll(group -> fleet.factory("h2", group))).hasSize(GROUPS);
         fleet.stage.runFor(5000);
         assertThat(host.health().ready()).isFalse();
-        assertThat(host.health()).matches(found -> found.has(ProblemKind.START_FAILED, 1));
+        assertThat(host.health()).matches(found -> Problems.names(found, ProblemKind.START_FAILED, 1));
         assertThat(host.status()).contains("too many open files");
 
         fleet.failingToOpen.clear();

@@ -9,6 +9,7 @@ import io.flotilla.ClientAccess;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.ProblemKind;
+import io.flotilla.Problems;
 import io.flotilla.Routing;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.sim.ClientProcess;
@@ -68,7 +69,7 @@ class SlowReadsTest {
         fleet.stage.runFor(20_000);
 
         assertThat(fleet.host(1).health().problemsOf(ProblemKind.STUCK)).isEmpty();
-        assertThat(fleet.host(1).health()).matches(found -> found.has(ProblemKind.SLOW_CALLS, 1));
+        assertThat(fleet.host(1).health()).matches(found -> Problems.names(found, ProblemKind.SLOW_CALLS, 1));
         assertThat(fleet.host(1).health().ready()).isTrue();
         fleet.write(2);
         fleet.await(read);

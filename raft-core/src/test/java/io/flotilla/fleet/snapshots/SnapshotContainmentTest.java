@@ -8,6 +8,7 @@ import static io.flotilla.statemachine.StateMachineKind.ON_DISK;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.ProblemKind;
+import io.flotilla.Problems;
 import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.NodeHostConfig;
@@ -190,6 +191,6 @@ class SnapshotContainmentTest {
         }
 
         assertThat(fleet.host(3).info().logBudget().usedBytes()).isLessThan(1_000_000);
-        assertThat(fleet.host(3).health()).matches(found -> found.has(ProblemKind.RESTORE_FAILED, 1));
+        assertThat(fleet.host(3).health()).matches(found -> Problems.names(found, ProblemKind.RESTORE_FAILED, 1));
     }
 }

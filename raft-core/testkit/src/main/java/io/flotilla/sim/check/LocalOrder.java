@@ -4,6 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.NodeHost;
 import io.flotilla.ProblemKind;
+import io.flotilla.ReplicaRole;
 import io.flotilla.sim.SimHost;
 import io.flotilla.sim.World;
 
@@ -47,7 +48,7 @@ final class LocalOrder implements Checker.OnLook {
         }
         replica.seenCommit = info.commitIndex();
         replica.seenApplied = info.appliedIndex();
-        if (info.has(ProblemKind.REPLICA_FAILED) && !excused) {
+        if ((info.has(ProblemKind.REPLICA_FAILED) || info.replicaRole() == ReplicaRole.FAILED) && !excused) {
             throw world.violated(Invariant.STAYS_UP, "a replica failed for no reason: " + info);
         }
     }
