@@ -158,14 +158,16 @@ final class SettingsFile {
             doubts.add(value.describe(
                     "it is ignored, because the prefix is " + prefix + "; use the prefix " + prefix + "_"));
         } else {
-            meant(name).ifPresent(known -> {
-                String problem = "unknown setting; did you mean " + prefix
-                        + known.toUpperCase(Locale.ROOT).replace('.', '_') + "?";
-                if (Spelling.suggest(name, List.of(known)).isPresent() && !SINCE_08.contains(known)) {
-                    throw value.invalid(problem);
-                }
-                doubts.add(value.describe(problem));
-            });
+            meant(name)
+                    .filter(known -> isAbbreviation(name, known) || Spelling.isTypo(name, known))
+                    .ifPresent(known -> {
+                        String problem = "unknown setting; did you mean " + prefix
+                                + known.toUpperCase(Locale.ROOT).replace('.', '_') + "?";
+                        if (Spelling.isTypo(name, known) && !SINCE_08.contains(known)) {
+                            throw value.invalid(problem);
+                        }
+                        doubts.add(value.describe(problem));
+                    });
         }
     }
 
@@ -298,8 +300,12 @@ final class SettingsFile {
     /** The setting that a name abbreviates, such as {@code tls.cert} or {@code state.dir}, or else misspells. */
     private static Optional<String> meant(String name) {
         return NAMES.stream()
-                .filter(known -> name.contains(".") && known.startsWith(name))
+                .filter(known -> isAbbreviation(name, known))
                 .findFirst()
                 .or(() -> Spelling.suggest(name, NAMES));
+    }
+
+    private static boolean isAbbreviation(String name, String known) {
+        return name.contains(".") && known.startsWith(name);
     }
 }

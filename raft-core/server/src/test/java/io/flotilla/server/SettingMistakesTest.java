@@ -91,6 +91,11 @@ class SettingMistakesTest {
         "log.budget.bytes = 1GB, 4GiB",
         "monitor.listen = 9100, host:port",
         "http.port = 1, unknown setting. The",
+        "lisetn = a, did you mean listen?",
+        "sedes = a, did you mean seeds?",
+        "zoen = a, did you mean zone?",
+        "ids = a, did you mean id?",
+        "election.timeout.ms = 1, did you mean election.timeout?",
         "tls.cert = a, did you mean tls.certificate"
     })
     void mistakeIsRefusedWithItsCause(String line, String message) {

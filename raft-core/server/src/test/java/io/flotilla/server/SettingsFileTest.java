@@ -60,7 +60,8 @@ class SettingsFileTest {
 
     @Test
     void environmentOverridesTheFileAndMayHaveOtherVariables() throws IOException {
-        var environment = Map.of("ORDERS_ID", "b", "ORDERS_PORT", "tcp://10.0.0.1:80", "ORDERS_SERVICE_HOST", "x");
+        var environment = Map.of(
+                "ORDERS_ID", "b", "ORDERS_PORT", "tcp://10.0.0.1:80", "ORDERS_SERVICE_HOST", "x", "ORDERS_IP", "x");
 
         assertThat(load(CLUSTER, environment).listenAddress()).isEqualTo("127.0.0.1:7002");
         assertThatThrownBy(() -> load(CLUSTER, Map.of("ORDERS_INITIAL_MEMBER", "a=x:1")))

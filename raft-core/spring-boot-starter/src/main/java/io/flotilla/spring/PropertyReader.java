@@ -126,8 +126,8 @@ record PropertyReader(Environment environment) {
     }
 
     private static void refuseUnknown(Property property, List<String> names, boolean isShared) {
-        Optional<String> meant =
-                Spelling.suggest(property.name().substring(PREFIX.length()).replace('-', '.'), names);
+        String name = property.name().substring(PREFIX.length()).replace('-', '.');
+        Optional<String> meant = Spelling.suggest(name, names).filter(known -> Spelling.isTypo(name, known));
         if (meant.isPresent()) {
             throw property.invalid("unknown setting; did you mean " + PREFIX + meant.get() + "?");
         } else if (!isShared) {

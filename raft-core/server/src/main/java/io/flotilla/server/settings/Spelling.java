@@ -9,11 +9,19 @@ import java.util.Optional;
 public final class Spelling {
     private Spelling() {}
 
-    /** The nearest name, if it differs by at most one edit for each four of its characters, and by at most two. */
+    /** The nearest name, if it differs by at most one edit, and one more for each four of its characters. */
     public static Optional<String> suggest(String unknown, List<String> names) {
         return names.stream()
-                .filter(name -> distance(unknown, name) <= Math.min(2, name.length() / 4))
-                .min(Comparator.comparingInt(name -> distance(unknown, name)));
+                .min(Comparator.comparingInt(name -> distance(unknown, name)))
+                .filter(name -> distance(unknown, name) <= 1 + name.length() / 4);
+    }
+
+    /**
+     * Whether a name is so near that it can hardly mean anything else: by one edit for each four characters, and by at
+     * most two. Other programs set variables with the same prefix, so a mere suggestion must not refuse them.
+     */
+    public static boolean isTypo(String unknown, String name) {
+        return distance(unknown, name) <= Math.min(2, name.length() / 4);
     }
 
     /** The Levenshtein distance. */
