@@ -175,4 +175,16 @@ class HistoryReaderTest {
     private static History read(String text) throws Exception {
         return HistoryReader.read(new ByteArrayInputStream(text.getBytes(UTF_8)));
     }
+
+    @Test
+    void errorsDoNotNameTheInternalsOfTheParser() {
+        for (String value :
+                List.of("NaN}", "+1}", "1", "[1", "[1}", "1]", "/**/1}", "9".repeat(1_500) + "}", "[".repeat(40))) {
+            assertThatThrownBy(() -> read("{\"a\":" + value))
+                    .isInstanceOf(MalformedHistoryException.class)
+                    .message()
+                    .contains("expected JSON: ")
+                    .doesNotContain("`", "Source", "Feature");
+        }
+    }
 }

@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +30,10 @@ record Json(@Nullable Object value, int column) {
                     StreamReadConstraints.builder().maxNestingDepth(32).build())
             .build();
 
+    /** The parts of the parser's messages that name its own options and classes, which a user cannot change. */
+    private static final Pattern INTERNALS =
+            Pattern.compile(": enable `.*| \\([^()]*(?:\\[Source:|Feature ').*|, from `[^`]*`");
+
     /** The fields of the one object that a line holds. {@code line} is its number, for the error. */
     static Map<String, Json> parseObject(String text, int line) throws IOException, MalformedHistoryException {
         try (JsonParser in = FACTORY.createParser(text)) {
@@ -44,7 +49,10 @@ record Json(@Nullable Object value, int column) {
                 return fields;
             } catch (JsonProcessingException e) {
                 JsonLocation place = Objects.requireNonNullElse(e.getLocation(), in.currentLocation());
-                throw new MalformedHistoryException(line, column(text, place), "JSON: " + e.getOriginalMessage());
+                throw new MalformedHistoryException(
+                        line,
+                        column(text, place),
+                        "JSON: " + INTERNALS.matcher(e.getOriginalMessage()).replaceAll(""));
             }
         }
     }
