@@ -279,6 +279,26 @@ public enum ProblemKind {
      */
     SERVER_DOWN,
     /**
+     * A server that is down may have the last copy of a group. Remedy: Keep its directories. If it is refused, include
+     * it in {@code flotilla recover}.
+     */
+    DOWN_WITH_NEEDED_DATA,
+    /**
+     * A server that is down may have groups that a recovery has forgotten. Remedy: If it is refused, see
+     * {@code operate/quorum-loss.md#a-lost-server-returns}.
+     */
+    DOWN_WITH_UNKNOWN_DATA,
+    /**
+     * A server that is down has the data of another cluster or recovery plan. Remedy: Keep its directories, and do as
+     * the refusal says.
+     */
+    DOWN_WITH_FOREIGN_DATA,
+    /**
+     * Every group runs without a server that is down. Remedy: If it is refused, or its disk is lost, move its
+     * directories aside and start it. Do not delete them.
+     */
+    DOWN_AND_REPLACEABLE,
+    /**
      * The server that answered is cut off, or has not heard from all. Remedy: Ask another seed. Check addresses and
      * certificates. If the other servers have lost their disks, recover.
      */

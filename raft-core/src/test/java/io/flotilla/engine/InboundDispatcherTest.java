@@ -203,6 +203,9 @@ class InboundDispatcherTest {
         assertThatThrownBy(() -> accept(of("sim", "h2", 0xab0, Limits.MAX_FRAME_BYTES), null, null))
                 .hasMessageStartingWith(released);
         assertThat(RefusedHosts.describeNewStore("h2", 0xab0)).isEqualTo(released);
+        var refused = new ConnectionInfo(false, 0, 0, released);
+        assertThat(RefusedHosts.refusesNewStore(refused, "h2")).isTrue();
+        assertThat(RefusedHosts.refusesNewStore(refused, "h1")).isFalse();
     }
 
     @Test

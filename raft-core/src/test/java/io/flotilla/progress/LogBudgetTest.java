@@ -148,7 +148,7 @@ class LogBudgetTest {
                     .singleElement()
                     .returns("h4", Problem::host)
                     .asString()
-                    .contains("raise logBudgetBytes");
+                    .contains("logBudgetBytes");
             assertThat(hosts.peakLogBytes()).isLessThan(BUDGET);
             hosts.writes.stop();
             hosts.await(added);

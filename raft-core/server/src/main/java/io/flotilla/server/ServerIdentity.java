@@ -33,9 +33,9 @@ final class ServerIdentity implements ClusterGuard {
     private static final int MAX_STRANGERS = 1_024;
 
     /** Part of the protocol: a server that only dials learns of the later generation from its refusal. */
-    private static final String OUTDATED = " has data from before the recovery to cluster ";
+    private static final String OUTDATED = "server %s has data from before the recovery to cluster %s;";
 
-    private static final Pattern OUTDATED_REFUSAL = Pattern.compile("server (.+?)" + OUTDATED + "([0-9a-f-]+);");
+    private static final Pattern OUTDATED_REFUSAL = Pattern.compile(OUTDATED.formatted("(.+?)", "([0-9a-f-]+)"));
 
     /** Part of the protocol: it marks the refusal of a server that only passes the later generation on. */
     private static final String PASSED_ON = ". This refusal is passed on by a server that has met that cluster";
@@ -317,7 +317,7 @@ final class ServerIdentity implements ClusterGuard {
     }
 
     private static String describeOutdated(String server, ClusterId recovered) {
-        return "server " + server + OUTDATED + recovered + "; stop it, and run flotilla recover on it if the plan names"
+        return OUTDATED.formatted(server, recovered) + " stop it, and run flotilla recover on it if the plan names"
                 + " it. Otherwise keep its directory, which may have the last copy of a group: to use its data, stop"
                 + " all servers, and inspect and recover them again with this one. flotilla status on the recovered"
                 + " cluster says how to go on with this server";

@@ -88,7 +88,10 @@ record StatusPoll(ServerParts server, LocalReport local) {
                 config == null ? 0 : plannedMoves(config, found.view),
                 required,
                 servers,
-                problems.stream().map(Problem::text).toList(),
+                problems.stream()
+                        .filter(problem -> !DirectoryAdvice.isAdvice(problem.kind()))
+                        .map(Problem::text)
+                        .toList(),
                 Objects.toString(server.identity().id(), ""),
                 found.system.stream()
                         .map(group -> new ClusterStatus.SystemGroup(nameOf(group), statusOf(group, found.view)))
@@ -260,10 +263,9 @@ record StatusPoll(ServerParts server, LocalReport local) {
                     server.id(),
                     server.id() + " reaches no other server, so this status may show only its own isolation"));
         }
-        String advice = adviceForDirectories(found);
+        DirectoryAdvice advice = adviceForDirectories(found);
         for (ClusterStatus.Server each : down) {
-            problems.add(Problem.ofHost(
-                    ProblemKind.SERVER_DOWN, each.id(), describeDown(each, isUp.test(each.id()), advice)));
+            problems.addAll(describeDown(each, isUp.test(each.id()), advice));
         }
         if (config != null && !config.hosts().containsKey(server.id())) {
             problems.add(Problem.ofHost(
@@ -325,24 +327,11 @@ record StatusPoll(ServerParts server, LocalReport local) {
                 .toList();
     }
 
-    /**
-     * The only message that advises moving a server's directories aside. All others say to keep them, or refer to the
-     * status.
-     */
-    private String adviceForDirectories(Found found) {
+    private DirectoryAdvice adviceForDirectories(Found found) {
         if (!doAllGroupsRun(found)) {
-            return "Keep its directories, which may have the last copy of a group. If it is refused, include it"
-                    + " in flotilla recover. If its disk is lost, start it on a new one";
-        } else if (mayHaveForgottenGroups(found)) {
-            return "Every known group runs without it, but a recovery can forget groups. If it is refused, stop it."
-                    + " If flotilla inspect on it lists a plain group that flotilla groups lacks, and that you have not"
-                    + " destroyed, include it in flotilla recover; otherwise move its directories aside and start it."
-                    + " Do not delete them, because they may have newer writes than the cluster."
-                    + " If its disk is lost, start it on a new one";
+            return DirectoryAdvice.KEEP;
         }
-        return "Every group runs without it, so if it is refused or its disk is lost, move its directories"
-                + " aside and start it, or remove it. Do not delete them if it has run apart from this cluster, because they may"
-                + " then have newer writes";
+        return mayHaveForgottenGroups(found) ? DirectoryAdvice.INSPECT : DirectoryAdvice.MOVE_ASIDE;
     }
 
     /** Whether each group of the registry runs, and no extension has a problem, such as data in a forgotten group. */
@@ -379,18 +368,31 @@ record StatusPoll(ServerParts server, LocalReport local) {
                                 replica.state() != ReplicaRole.WITNESS && replica.damage() == ClusterView.Damage.NONE);
     }
 
-    private String describeDown(ClusterStatus.Server down, boolean answersAsHost, String advice) {
+    private List<Problem> describeDown(ClusterStatus.Server down, boolean answersAsHost, DirectoryAdvice advice) {
+        String id = down.id();
+        String start = "server " + id + " is down or unreachable";
         if (answersAsHost) {
-            return "host " + down.id() + " is up, but does not answer as a server; upgrade it if this lasts";
+            return List.of(Problem.ofHost(
+                    ProblemKind.SERVER_DOWN,
+                    id,
+                    "host " + id + " is up, but does not answer as a server; upgrade it if this lasts"));
+        } else if (down.leaving()) {
+            return List.of(Problem.ofHost(ProblemKind.SERVER_DOWN, id, start + ", and is being removed"));
+        } else if (server.identity().isStranger(id)) {
+            return downWithAdvice(
+                    id,
+                    start + ", because it has the data of another cluster or recovery plan; ",
+                    DirectoryAdvice.FOLLOW_REFUSAL);
         }
-        String start = "server " + down.id() + " is down or unreachable";
-        if (down.leaving()) {
-            return start + ", and is being removed";
-        } else if (server.identity().isStranger(down.id())) {
-            return start + ", because it has the data of another cluster or recovery plan; keep its directories, and"
-                    + " do as the refusal says";
-        }
-        return start + ", unless a warning says that it is refused; start it with its disk mounted. " + advice;
+        return downWithAdvice(
+                id, start + ", unless a warning says that it is refused; start it with its disk mounted. ", advice);
+    }
+
+    /** The advice is a value of its own, but its text ends the line of the server. */
+    private static List<Problem> downWithAdvice(String id, String start, DirectoryAdvice advice) {
+        return List.of(
+                Problem.ofHost(ProblemKind.SERVER_DOWN, id, start + advice.text),
+                Problem.ofHost(advice.kind, id, advice.text));
     }
 
     /** Whether a group has existed, and all servers have answered without a replica of it. */

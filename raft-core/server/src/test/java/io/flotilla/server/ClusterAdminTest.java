@@ -50,8 +50,7 @@ class ClusterAdminTest {
         cluster.stop("a", "b");
 
         ClusterStatus status = cluster.awaitStatus(found -> found.leaderless() == GROUPS);
-        assertThat(status.problemsOf(ProblemKind.NO_QUORUM))
-                .anyMatch(problem -> problem.text().startsWith("4 of 4 groups have no leader"));
+        assertThat(status.problemsOf(ProblemKind.NO_QUORUM)).anyMatch(problem -> Objects.equals(problem.group(), 1L));
         assertThat(admin.group(1, TIMEOUT).orElseThrow().replicas())
                 .filteredOn(replica -> replica.state().equals("down"))
                 .hasSize(2);

@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupState;
+import io.flotilla.Problem;
 import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaResolver;
 import io.flotilla.Routing;
@@ -21,7 +22,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 import org.agrona.IoUtil;
 import org.jspecify.annotations.Nullable;
@@ -182,11 +182,10 @@ class ClusterIdentityTest {
                 host.discard(2);
             }
             cluster.start("a");
-            assertThat(cluster.awaitStatus(status -> status.problemsOf(ProblemKind.DATA_LOST).stream()
-                                    .anyMatch(problem -> Objects.equals(problem.group(), ReservedGroups.SERVERS)))
-                            .problems())
-                    .anyMatch(line -> line.matches(".*system group.*restore a backup"));
-            cluster.awaitStatus(status -> status.problems().toString().contains("flotilla abandon"));
+            cluster.awaitStatus(status -> status.problemsOf(ProblemKind.DATA_LOST).stream()
+                    .map(Problem::group)
+                    .toList()
+                    .containsAll(List.of(ReservedGroups.SERVERS, 2L)));
             assertThatThrownBy(() -> cluster.admin().abandon(1, true, TIMEOUT))
                     .hasMessageContaining("may still have a replica");
             assertThatThrownBy(() -> cluster.admin().abandon(ClusterServer.SERVER_GROUP, true, TIMEOUT))

@@ -82,7 +82,8 @@ class MonitorTest {
                             "orders_placed_total{host_id=\"a\"} 7",
                             "jvm_memory_used_bytes",
                             "flotilla_latency_seconds_bucket")
-                    .doesNotContain("secret", "NO_QUORUM", "SERVER_DOWN", "SHARD_UNAVAILABLE", "kind=\"WARNING\"");
+                    .doesNotContain(
+                            "secret", "NO_QUORUM", "SERVER_DOWN", "DOWN_", "SHARD_UNAVAILABLE", "kind=\"WARNING\"");
             assertThatThrownBy(() -> cluster.start(
                             cluster.settings("b").monitorAddress(address).build()))
                     .hasMessageContaining("cannot listen on monitor.listen");

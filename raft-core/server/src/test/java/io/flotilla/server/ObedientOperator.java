@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Does whatever the messages say about the servers that serve nothing, and deletes a directory that they let go. The
@@ -27,14 +28,11 @@ record ObedientOperator(TestCluster cluster, AcknowledgedCounts counts) {
      */
     void resolve(List<String> stuck, String trusted, Map<Long, Long> replicated) {
         for (String id : stuck) {
-            String advice = adviceAbout(id, trusted);
-            boolean forgotten =
-                    advice.contains("lists a plain group that flotilla groups lacks") && hasUnlistedGroup(id, trusted);
-            if (WIPE.matcher(advice).find() || (advice.contains("move its directories aside") && !forgotten)) {
-                assertThat(advice).contains("newer writes");
-                giveUp(id, advice);
+            ProblemKind advice = adviceAbout(id, trusted);
+            if (advice == ProblemKind.DOWN_AND_REPLACEABLE
+                    || (advice == ProblemKind.DOWN_WITH_UNKNOWN_DATA && !hasUnlistedGroup(id, trusted))) {
+                giveUp(id, advice.name());
             } else {
-                assertThat(advice).contains("include it in flotilla recover");
                 recoverAll(trusted, replicated);
                 return;
             }
@@ -76,8 +74,8 @@ record ObedientOperator(TestCluster cluster, AcknowledgedCounts counts) {
         }
     }
 
-    /** The lines of the server itself and of a status that name it. */
-    private String adviceAbout(String id, String asked) {
+    /** The kind of the status's advice. No line that names the server may advise emptying its directory. */
+    private ProblemKind adviceAbout(String id, String asked) {
         List<String> lines = new ArrayList<>(cluster.server(id).health().problems());
         try (var client = cluster.connect(List.of(asked))) {
             ClusterStatus status = await().atMost(TIMEOUT)
@@ -87,9 +85,16 @@ record ObedientOperator(TestCluster cluster, AcknowledgedCounts counts) {
                             found -> found.has(ProblemKind.SERVER_DOWN, id));
             lines.addAll(status.problems());
             lines.addAll(status.warnings());
+            lines.removeIf(line -> !line.matches(".*(server|host) " + id + "\\b.*"));
+            assertThat(lines).noneMatch(WIPE.asPredicate());
+            return Stream.of(
+                            ProblemKind.DOWN_WITH_NEEDED_DATA,
+                            ProblemKind.DOWN_WITH_UNKNOWN_DATA,
+                            ProblemKind.DOWN_AND_REPLACEABLE)
+                    .filter(kind -> status.has(kind, id))
+                    .findFirst()
+                    .orElseThrow(() -> new AssertionError("no advice to follow: " + lines));
         }
-        lines.removeIf(line -> !line.matches(".*(server|host) " + id + "\\b.*"));
-        return String.join("\n", lines);
     }
 
     private void recoverAll(String trusted, Map<Long, Long> replicated) {

@@ -49,4 +49,21 @@ class ProblemLinesTest {
                 .extracting(Problem::text)
                 .containsExactly("a replica does not respond in 2 of the groups that this server leads");
     }
+
+    @Test
+    void onlyTheAdviceForAServerThatGroupsRunWithoutMovesItsDirectories() {
+        assertThat(DirectoryAdvice.KEEP.text)
+                .contains("Keep its directories", "include it in flotilla recover")
+                .doesNotContain("aside");
+        assertThat(DirectoryAdvice.FOLLOW_REFUSAL.text)
+                .contains("keep its directories")
+                .doesNotContain("aside");
+        assertThat(DirectoryAdvice.INSPECT.text)
+                .contains(
+                        "lists a plain group that flotilla groups lacks",
+                        "include it in flotilla recover",
+                        "aside",
+                        "newer writes");
+        assertThat(DirectoryAdvice.MOVE_ASIDE.text).contains("move its directories aside", "newer writes");
+    }
 }

@@ -83,7 +83,7 @@ class RecoveryTest {
         assertThat(cluster.count(1)).isEqualTo(count);
         awaitProblem(cluster.start("c"), ProblemKind.OUTDATED_DATA);
         awaitProblem(cluster.server("c"), back.cluster());
-        cluster.awaitStatus(status -> status.problems().toString().contains("move its directories aside")
+        cluster.awaitStatus(status -> status.has(ProblemKind.DOWN_WITH_UNKNOWN_DATA, "c")
                 && status.servers().stream().anyMatch(each -> each.report().has(ProblemKind.MEMBER_SILENT, "c")));
     }
 
@@ -133,10 +133,9 @@ class RecoveryTest {
         cluster.startReady("a", "b");
         try (ClusterClient client = cluster.connect(List.of("b"))) {
             await().atMost(TIMEOUT)
-                    .untilAsserted(() -> assertThat(
-                                    ClusterAdmin.of(client).status(TIMEOUT).problemsOf(ProblemKind.SERVER_DOWN))
-                            .anyMatch(down ->
-                                    "a".equals(down.host()) && down.text().contains("keep its directories")));
+                    .until(
+                            () -> ClusterAdmin.of(client).status(TIMEOUT),
+                            status -> status.has(ProblemKind.DOWN_WITH_FOREIGN_DATA, "a"));
         }
         cluster.stopAtOnce(MAJORITY);
         List<Inspection> files = cluster.inspect(MAJORITY);
@@ -183,7 +182,7 @@ class RecoveryTest {
         cluster.recover(List.of("c"));
         cluster.startReady("c");
         MAJORITY.forEach(id -> awaitProblem(cluster.start(id), ProblemKind.OUTDATED_DATA));
-        cluster.awaitStatus(status -> status.problems().toString().contains("runs without it"));
+        cluster.awaitStatus(status -> status.has(ProblemKind.DOWN_WITH_UNKNOWN_DATA));
 
         new ObedientOperator(cluster, new AcknowledgedCounts()).resolve(MAJORITY, "c", Map.of());
 

@@ -57,7 +57,7 @@ class ServerStartTest {
         try (TestCluster cluster = new TestCluster(root, "orders", "a", "b", "c")) {
             cluster.start("d");
             cluster.start("b");
-            awaitProblem(cluster.start("a"), "the initial members [c] have not answered");
+            awaitProblem(cluster.start("a"), "[c]");
             cluster.startReady("c");
             cluster.write(1);
             cluster.server("d").ready(TIMEOUT).join();

@@ -27,10 +27,10 @@ class MovesTest {
     void resizeWaitsForDescriptorsButAShrinkDoesNot() {
         Shards shards = filled();
         cluster.fewDescriptors.add("h3");
-        assertThat(stalled(shards, 4).problems())
+        assertThat(stalled(shards, 4).problemValues())
                 .singleElement()
-                .asString()
-                .contains("h3 has no room for another group");
+                .matches(problem -> problem.kind() == ProblemKind.SHARD_WORK_WAITS
+                        && problem.text().contains("h3"));
         assertThat(cluster.await(cluster.stage.host("h1").groups().list(TIMEOUT)))
                 .hasSize(3);
         assertThat(cluster.await(shards.resize(1, TIMEOUT)).groups()).hasSize(1);
@@ -45,10 +45,10 @@ class MovesTest {
             }
             return update.call();
         };
-        assertThat(stalled(shards, 1).problems())
+        assertThat(stalled(shards, 1).problemValues())
                 .singleElement()
-                .asString()
-                .contains("no room for more keys: no space");
+                .matches(problem -> problem.kind() == ProblemKind.SHARD_WORK_WAITS
+                        && problem.text().contains("no space"));
         assertThat(Workload.KEYS).allMatch(key -> cluster.read(shards, key).length() == 500);
         cluster.around = (group, command, store, update) -> update.call();
         cluster.lowDisks.clear();

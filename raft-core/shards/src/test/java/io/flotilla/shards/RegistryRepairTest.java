@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupState;
+import io.flotilla.ProblemKind;
 import io.flotilla.RepairPlan;
 import io.flotilla.ReplicaRole;
 import io.flotilla.StoppedHost;
@@ -57,8 +58,8 @@ class RegistryRepairTest extends ShardFaults {
 
         assertThat(hostsOf(THIRD)).isEmpty();
         writeAllKeys();
-        assertThat(cluster.await(cluster.on("h2").status(TIMEOUT)).problems())
-                .anyMatch(line -> line.contains("host h4 may have groups"));
+        assertThat(cluster.await(cluster.on("h2").status(TIMEOUT)).problemsOf(ProblemKind.SHARD_WORK_WAITS))
+                .anyMatch(problem -> problem.text().contains("h4"));
         cluster.start("h4");
         assertThat(cluster.awaitSettled().groups()).hasSize(3);
         checkAllKeys();
@@ -207,7 +208,8 @@ class RegistryRepairTest extends ShardFaults {
 
         Shards after = cluster.on("h2");
         ShardStatus status = cluster.await(after.status(TIMEOUT));
-        assertThat(status.problems()).anyMatch(line -> line.contains("no known server has group " + THIRD));
+        assertThat(status.problemsOf(ProblemKind.SHARD_WORK_WAITS))
+                .anyMatch(problem -> problem.text().contains(String.valueOf(THIRD)));
         assertThat(status.groups()).anyMatch(group -> group.id() == THIRD && group.bytes() < 0);
         if (returns) {
             cluster.start("h4");

@@ -135,7 +135,7 @@ class ServerDisksTest {
                         .until(() ->
                                 admin.status(TIMEOUT).servers().get(0).report().stateFreeBytes() < 28 << 20);
                 shards.startResize(2, TIMEOUT).join();
-                awaitProblem(admin, "are for compactions");
+                awaitProblem(admin, ProblemKind.SHARD_WORK_WAITS);
                 assertThat(shards.resize(1, TIMEOUT).join().groups()).hasSize(1);
                 assertThat(disk.path().toFile().getUsableSpace()).isGreaterThan(20 << 20);
                 await().atMost(TIMEOUT).until(() -> admin.status(TIMEOUT).isHealthy());
@@ -155,11 +155,7 @@ class ServerDisksTest {
                 // Most waits end with a compaction of the source. This one lasts, because the target is too large.
                 await().atMost(TIMEOUT)
                         .during(Duration.ofSeconds(7))
-                        .until(() -> shards.status(TIMEOUT)
-                                .join()
-                                .problems()
-                                .toString()
-                                .contains("for compactions"));
+                        .until(() -> shards.status(TIMEOUT).join().has(ProblemKind.SHARD_WORK_WAITS));
                 assertThat(shards.status(TIMEOUT).join().groups()).hasSizeBetween(2, 7);
                 assertThat(shards.resize(8, TIMEOUT).join().groups()).hasSize(8);
             });
@@ -189,7 +185,7 @@ class ServerDisksTest {
                 fill(shards, 250);
                 leave(disk, 9 << 20);
                 untilAdmitted(() -> delete(shards, 0, 140));
-                awaitProblem(admin, "cannot give the space of deleted data back");
+                awaitProblem(admin, ProblemKind.STORAGE_FAULT);
                 delete(shards, 140, 200);
                 assertThat(disk.path().toFile().getUsableSpace()).isGreaterThan(8 << 20);
                 free(disk);
@@ -331,9 +327,11 @@ class ServerDisksTest {
         }
     }
 
-    private static void awaitProblem(ClusterAdmin admin, String text) {
+    private static void awaitProblem(ClusterAdmin admin, ProblemKind kind) {
         await().atMost(TIMEOUT)
-                .until(() -> admin.status(TIMEOUT), status -> status.toString().contains(text));
+                .until(
+                        () -> admin.status(TIMEOUT),
+                        status -> status.servers().getFirst().report().has(kind));
     }
 
     private ServerSettings settings(String name, Path stateParent) throws IOException {

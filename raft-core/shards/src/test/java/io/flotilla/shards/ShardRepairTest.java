@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.ProblemKind;
 import io.flotilla.Routing;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.shards.client.ShardCalls;
@@ -173,8 +174,8 @@ class ShardRepairTest extends ShardFaults {
         cluster.start(survivor);
         cluster.stage.runFor(60_000);
         Shards shards = cluster.on(survivor);
-        assertThat(cluster.await(shards.status(TIMEOUT)).problems())
-                .anyMatch(line -> line.contains("remove it if it is lost"));
+        assertThat(cluster.await(shards.status(TIMEOUT)).problemsOf(ProblemKind.SHARD_WORK_WAITS))
+                .anyMatch(problem -> problem.text().matches(".*\\bh[0-9]\\b.*"));
 
         keepOnly(List.of(survivor));
 

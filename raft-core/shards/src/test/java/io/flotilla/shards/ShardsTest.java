@@ -241,9 +241,9 @@ class ShardsTest {
             cluster.stage.runFor(2_000);
             cluster.await(service.continueBackup(TIMEOUT));
         }
-        assertThat(cluster.await(shards.status(TIMEOUT)).problems())
-                .containsExactly(
-                        "the moves wait until a backup ends; if it was interrupted, they continue within a minute");
+        assertThat(cluster.await(shards.status(TIMEOUT)).problemValues())
+                .extracting(Problem::kind)
+                .containsExactly(ProblemKind.MOVES_SUSPENDED);
         cluster.await(service.finishBackup(token, TIMEOUT));
         cluster.await(resize);
 

@@ -185,7 +185,9 @@ class SlowHandlersTest extends ShardFaults {
                     .hasMessageContaining("\"job/bad\" has run for");
         }
         assertThat(cluster.problems(ProblemKind.HANDLER_HUNG)).isNotEmpty();
-        assertThat(cluster.problems().toString()).contains("1 of 256").doesNotContain("job/bad");
+        assertThat(cluster.problems().toString())
+                .containsPattern("\\b1\\D+256\\b")
+                .doesNotContain("job/bad");
         assertThat(cluster.up().stream()
                         .flatMap(id -> new ShardServer(cluster.service(id), (_, _) -> {}).problems().stream()))
                 .containsExactlyElementsOf(

@@ -2,6 +2,7 @@ package io.flotilla.engine.identity;
 
 import io.flotilla.Problem;
 import io.flotilla.ProblemKind;
+import io.flotilla.spi.Transport.ConnectionInfo;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -30,7 +31,16 @@ public final class RefusedHosts {
      * stay the same in all releases.
      */
     public static String describeNewStore(String hostId, long store) {
-        return "host " + hostId + " has store incarnation " + Long.toHexString(store) + ", but ";
+        return describeAnyNewStore(hostId) + Long.toHexString(store) + ", but ";
+    }
+
+    /** Whether a connection has failed because a peer refuses a new store of this host. */
+    public static boolean refusesNewStore(ConnectionInfo connection, String hostId) {
+        return connection.lastProblem().contains(describeAnyNewStore(hostId));
+    }
+
+    private static String describeAnyNewStore(String hostId) {
+        return "host " + hostId + " has store incarnation ";
     }
 
     public synchronized void onRefused(String hostId, long knownStore, long newStore, long nowNs) {

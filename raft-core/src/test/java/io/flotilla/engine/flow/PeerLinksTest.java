@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.Problem;
+import io.flotilla.ProblemKind;
 import io.flotilla.codec.FrameCodec;
 import io.flotilla.codec.FrameType;
 import io.flotilla.codec.Receipt;
@@ -86,7 +87,7 @@ class PeerLinksTest {
         assertThat(fill(sender, Priority.FRESH)).isGreaterThan(SendWindow.MIN_BYTES);
         assertThat(links.describeProblems())
                 .hasSize(100)
-                .allMatch(problem -> problem.text().contains("has confirmed no data"));
+                .allMatch(problem -> problem.kind() == ProblemKind.LINK_IMPAIRED);
     }
 
     @ParameterizedTest
@@ -113,8 +114,7 @@ class PeerLinksTest {
         assertThat(links.describeProblems())
                 .singleElement()
                 .returns("b", Problem::host)
-                .asString()
-                .contains("never sent");
+                .returns(ProblemKind.LINK_IMPAIRED, Problem::kind);
     }
 
     @Test
@@ -129,8 +129,7 @@ class PeerLinksTest {
         assertThat(links.describeProblems())
                 .singleElement()
                 .returns("b", Problem::host)
-                .asString()
-                .contains("its window is");
+                .returns(ProblemKind.LINK_IMPAIRED, Problem::kind);
     }
 
     @Test

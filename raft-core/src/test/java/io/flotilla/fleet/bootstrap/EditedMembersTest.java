@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaRole;
 import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
@@ -79,7 +80,8 @@ class EditedMembersTest {
                 .hasMessageContaining("{1=h1}")
                 .hasMessageContaining("{1=h1, 2=h2, 3=h3}")
                 .hasMessageContaining("addMember");
-        assertThat(fleet.host(2).status()).contains("addMember");
+        assertThat(fleet.host(2).health().problemsOf(ProblemKind.JOIN_PENDING).toString())
+                .contains("addMember");
         fleet.restart(3);
         assertThatThrownBy(() -> bootstrap(1, MEMBERS, 3)).hasMessageContaining("addMember");
 

@@ -5,6 +5,7 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.RecordedReplica;
 import io.flotilla.Routing;
 import io.flotilla.config.GroupConfig;
@@ -174,8 +175,10 @@ class InitialMemberTest {
         bootstrap(2, 1, 3);
         fleet.stage.runFor(20_000);
         assertThat(fleet.host(1).leader(2).isKnown()).isFalse();
-        assertThat(fleet.host(3).status())
-                .contains("have not yet accepted this host's new store")
+        assertThat(fleet.host(3)
+                        .health()
+                        .problemsOf(ProblemKind.AWAITING_MEMBERS)
+                        .toString())
                 .contains("[h2]");
 
         fleet.start(2);

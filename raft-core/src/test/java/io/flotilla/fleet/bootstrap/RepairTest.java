@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
+import io.flotilla.Problems;
 import io.flotilla.RepairPlan;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.EngineConfig;
@@ -128,7 +130,7 @@ class RepairTest {
             assertThat(stage.runUntil(() -> old.info(1).role().equals("quarantined"), 10_000))
                     .as(old.status())
                     .isTrue();
-            assertThat(old.status()).contains("was repaired on another host").contains("discard the replica");
+            assertThat(old.health()).matches(found -> Problems.names(found, ProblemKind.QUARANTINED, 1));
         }
         assertThat(sim.await(sim.propose(1, 1, "in the new one")).value()).isEqualTo(6);
         stage.runFor(500); // the notes are durable

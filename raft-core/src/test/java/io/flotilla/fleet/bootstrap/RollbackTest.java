@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.Problem;
 import io.flotilla.ProblemKind;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
@@ -53,9 +54,9 @@ class RollbackTest {
         assertThat(back.info(1).role()).isEqualTo("failed");
         assertThat(back.leader(1).isKnown()).isFalse();
         assertThat(sim.host(2).health().problemsOf(ProblemKind.PEER_DISCONNECTED))
-                .singleElement()
-                .asString()
-                .contains("h1 " + WORDS);
+                .extracting(Problem::host)
+                .containsExactly("h1");
+        assertThat(back.health()).matches(found -> found.has(ProblemKind.ROLLED_BACK));
         assertThat(sim.host(2).leader(1).hostId()).isIn("h2", "h3");
         sim.await(sim.propose(2, 1, "by the others"));
         sim.stage.crash("h3");
@@ -150,11 +151,10 @@ class RollbackTest {
         NodeHost host = sim.startHost(1, CounterMachine.factory());
         sim.stage.runFor(5_000);
         assertThat(host.leader(1).isKnown()).isFalse();
-        assertThat(host.status()).contains("cannot record its start");
+        assertThat(host.health()).matches(found -> found.has(ProblemKind.LOG_STORE_FULL));
         assertThat(sim.host(2).health().problemsOf(ProblemKind.PEER_DISCONNECTED))
-                .singleElement()
-                .asString()
-                .contains("the disk of host h1 is full");
+                .extracting(Problem::host)
+                .containsExactly("h1");
         disk.setFull(false);
         sim.await(host.ready(1, Fleet.MEDIUM));
         assertThat(sim.stage.runUntil(() -> host.status().startsWith("ok"), 5_000))

@@ -324,13 +324,17 @@ class RebuildTest {
         fleet.disk("h3", 1).failRestores(true);
         fleet.start(3);
         var unused = fleet.host(1).addMember(1, "h3", "", TIMEOUT);
-        fleet.until(() -> fleet.host(3).status().contains("cannot restore"));
+        fleet.until(() -> fleet.host(3).health().has(ProblemKind.RESTORE_FAILED));
         if (joining) {
             fleet.stage.snapshots("h3").lose("");
         } else {
             fleet.stage.snapshots("h3").damageAll();
         }
-        fleet.until(() -> fleet.host(3).status().contains("Groups.rebuild"));
+        fleet.until(() -> fleet.host(3)
+                .health()
+                .problemsOf(ProblemKind.RESTORE_FAILED)
+                .toString()
+                .contains("Groups.rebuild"));
 
         fleet.await(fleet.host(3).groups().rebuild(1, TIMEOUT));
 

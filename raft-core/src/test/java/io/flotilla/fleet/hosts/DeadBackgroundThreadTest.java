@@ -36,9 +36,10 @@ class DeadBackgroundThreadTest {
         var unused = new RecordingSubscriber<>(fleet.host(1).reads().subscribe(1, LogPosition.START), 1);
         fleet.stage.runFor(1_000);
 
-        assertThat(fleet.host(1).health().problems())
-                .contains(
-                        "the subscriptions thread died (java.lang.LinkageError: expected by the test); restart this host");
+        assertThat(fleet.host(1).health().problemsOf(ProblemKind.THREAD_DIED))
+                .singleElement()
+                .asString()
+                .contains("subscriptions", "java.lang.LinkageError: expected by the test");
         assertThat(fleet.write(1).value()).isEqualTo(2);
     }
 }

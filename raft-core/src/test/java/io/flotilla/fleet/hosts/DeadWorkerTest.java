@@ -115,6 +115,7 @@ class DeadWorkerTest {
         stage.hang("h1");
         stage.runFor(1_000);
         assertThat(host.info(1).role()).isEqualTo("failed");
-        assertThat(host.info(1).status()).contains("the log store failed");
+        assertThat(host.info(1)).matches(found -> found.has(ProblemKind.REPLICA_FAILED));
+        assertThat(host.health()).matches(found -> found.has(ProblemKind.HOST_FAILED));
     }
 }

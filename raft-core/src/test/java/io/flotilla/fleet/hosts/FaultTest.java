@@ -470,8 +470,7 @@ public class FaultTest {
         sim.startHost(1, CounterMachine.factory());
         sim.stage.runFor(3_000);
         assertThat(sim.host(1).health().problemsOf(ProblemKind.QUARANTINED))
-                .singleElement()
-                .asString()
-                .contains("its log cannot be read");
+                .extracting(Problem::group)
+                .containsExactly(1L);
     }
 }

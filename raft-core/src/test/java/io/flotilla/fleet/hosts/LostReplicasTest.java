@@ -225,10 +225,11 @@ class LostReplicasTest {
         fleet.stage.runFor(1_000);
 
         assertH3StaysUnready(fleet);
+        assertThat(fleet.host(3).health()).matches(found -> found.has(ProblemKind.REPLICAS_LOST));
         assertThat(fleet.host(3).health().missingReplicas())
                 .singleElement()
                 .asString()
-                .contains("[h1, h2] refuse");
+                .contains("[h1, h2]");
     }
 
     @Test

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.FlotillaException;
 import io.flotilla.Groups;
 import io.flotilla.ProblemKind;
+import io.flotilla.Problems;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.model.MemberRole;
@@ -103,7 +104,7 @@ class ReadinessTest {
                 .asString()
                 .contains("maxMoves");
         assertThat(fleet.host(1).health().problemsOf(ProblemKind.TOO_FEW_COPIES).toString())
-                .contains("2 of 3");
+                .containsPattern("\\b2\\D+3\\b");
         fleet.stage.partition(List.of("h3"), List.of("h1", "h2", "h4"));
         fleet.restart(3);
         assertStaysUnready(3);
@@ -157,7 +158,7 @@ class ReadinessTest {
 
         assertThat(fleet.host(1).health().problemsOf(ProblemKind.TOO_FEW_COPIES))
                 .anyMatch(problem ->
-                        Objects.equals(problem.group(), 2L) && problem.text().contains("1 of 3"));
+                        Objects.equals(problem.group(), 2L) && problem.text().matches(".*\\b1\\D+3\\b.*"));
         assertThat(fleet.host(1).info().underReplicatedGroups()).isOne();
         fleet.until(() -> fleet.host(1).info().underReplicatedGroups() == 0, 60_000);
     }
@@ -225,7 +226,7 @@ class ReadinessTest {
         fleet.stage.runFor(2_000);
 
         assertThat(fleet.host(3).info().underReplicatedGroups()).isOne();
-        assertThat(fleet.host(3).status()).contains("group 1 has no working copy on this host");
+        assertThat(fleet.host(3).health()).matches(found -> Problems.names(found, ProblemKind.TOO_FEW_COPIES, 1));
     }
 
     @Test
@@ -236,6 +237,6 @@ class ReadinessTest {
         fleet.await(fleet.host(1).groups().reconfigure(1, Map.of("h1", voter, "h2", voter, "h4", witness), TIMEOUT));
 
         assertThat(fleet.host(1).info().underReplicatedGroups()).isOne();
-        assertThat(fleet.host(1).status()).contains("group 1 has only 2 of 3 copies", "add a voter");
+        assertThat(fleet.host(1).health()).matches(found -> Problems.names(found, ProblemKind.TOO_FEW_COPIES, 1));
     }
 }

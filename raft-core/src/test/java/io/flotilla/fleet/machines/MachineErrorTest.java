@@ -63,7 +63,7 @@ class MachineErrorTest {
             assertThat(failure(solo.host.propose(1, ERROR, SoloHost.TIMEOUT, Routing.FORWARD)))
                     .isInstanceOf(FlotillaException.Unavailable.class)
                     .hasRootCauseInstanceOf(StackOverflowError.class);
-            solo.awaitStatus("state machine failed at or after index");
+            solo.awaitProblem(ProblemKind.QUARANTINED, 1);
             assertThat(solo.host.status()).contains("[1:1]");
             assertThat(solo.host.health().live()).isTrue();
             assertThat(solo.host

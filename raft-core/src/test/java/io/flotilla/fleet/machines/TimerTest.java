@@ -141,7 +141,11 @@ class TimerTest {
         fleet.machines = (host, group) -> fleet.disk(host, group).factory();
         fleet.restart(3);
         assertFires(alarms.set(100), 50);
-        fleet.until(() -> fleet.host(3).status().contains("does not implement TimedStateMachine"));
+        fleet.until(() -> fleet.host(3)
+                .health()
+                .problemsOf(ProblemKind.QUARANTINED)
+                .toString()
+                .contains("TimedStateMachine"));
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.ProblemKind;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.statemachine.StateMachineKind;
@@ -32,8 +33,7 @@ class RestoringMemberTest {
                 fleet.host(1).reconfigure(1, TARGET, TIMEOUT),
                 FlotillaException.DeadlineExceeded.class,
                 Outcome.UNKNOWN);
-        assertThat(fleet.host(1).status())
-                .contains("replica 3 on host h3 has not yet reported that its snapshot is restored");
+        assertThat(fleet.host(1).health()).matches(found -> found.has(ProblemKind.MEMBER_BEHIND, "h3"));
 
         fleet.disk("h3", 1).failRestores(false);
         fleet.await(fleet.host(1).transferLeadership(1, 2, TIMEOUT)); // the next leader must find out again

@@ -161,7 +161,7 @@ class GroupRegistryTest {
         fleet.stage.runFor(5_000);
 
         assertThat(state(1)).isEqualTo(GroupState.FAILED);
-        assertThat(problems().toString()).contains("destroy the group");
+        assertThat(reports(ProblemKind.REGISTRY_BLOCKED, 1)).isTrue();
         fleet.assertFails(groups(1).create(1, TIMEOUT), FlotillaException.InvalidRequest.class, Outcome.NOT_APPLIED);
         fleet.crash(3);
         fleet.await(groups(1).destroy(1, TIMEOUT));
@@ -226,7 +226,9 @@ class GroupRegistryTest {
         fleet.crash(5);
         fleet.await(fleet.host(1).placement().update(config(5), TIMEOUT));
         assertThatThrownBy(() -> fleet.await(groups(1).create(1, TIMEOUT))).hasMessageContaining("must be up once");
-        assertThat(problems().toString()).contains("until hosts [h5]");
+        assertThat(problems())
+                .anyMatch(problem -> problem.kind() == ProblemKind.REGISTRY_BLOCKED
+                        && problem.text().contains("h5"));
 
         fleet.start(5);
         fleet.await(groups(1).create(1, TIMEOUT));

@@ -123,7 +123,10 @@ class SnapshotFailureTest {
         fleet.stage.snapshots("h1").setFull(true);
         assertSnapshotFails(fleet);
         fleet.stage.runFor(20_000);
-        assertThat(fleet.host(1).status()).contains("[1:1] has a missing or damaged snapshot", "no space left");
+        assertThat(fleet.host(1).health().problemsOf(ProblemKind.SNAPSHOT_FAILED))
+                .singleElement()
+                .asString()
+                .contains("[1:1]", "no space left");
 
         fleet.stage.snapshots("h1").setFull(false);
         fleet.until(() -> SnapshotProblems.of(fleet.host(1)).isEmpty());

@@ -141,7 +141,7 @@ class SnapshotTransferTest {
         FOUNDERS.forEach(host -> late.stage.setLoss(host, "h3", 100));
         late.stage.runFor(500);
         FOUNDERS.forEach(host -> late.stage.setLoss(host, "h3", 0));
-        late.await(() -> third.status().contains("a chunk was not received"));
+        late.await(() -> third.health().has(ProblemKind.TRANSFER_FAILED));
         late.awaitCaughtUp(3);
         assertThat(disk.written() - before).isEqualTo(length());
     }

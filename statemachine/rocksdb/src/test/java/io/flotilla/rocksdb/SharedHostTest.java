@@ -340,7 +340,7 @@ class SharedHostTest {
         assertThat(hosts.host("h1").health().problemsOf(ProblemKind.STORE_DAMAGED))
                 .singleElement()
                 .asString()
-                .contains("move the directory all-groups off its disk");
+                .contains("all-groups");
         assertThatThrownBy(() -> hosts.await(hosts.host("h1").groups().rebuild(2, TIMEOUT)))
                 .hasMessageContaining("cannot be rebuilt here");
 

@@ -112,12 +112,15 @@ class SharedRecoveryTest {
             long sound = hosts.host("h1").info(3).replicaId();
 
             assertThatThrownBy(() -> hosts.read("h1", 2)).hasStackTraceContaining("is damaged");
-            assertThat(hosts.problems("h1").toString())
-                    .contains("call Groups.rebuild for each group that it cannot read: [2]");
+            assertThat(hosts.problems("h1").toString()).contains("Groups.rebuild", "[2]");
             hosts.kill("h1");
             assertThat(hosts.start("h1")).isEmpty();
             assertThat(hosts.host("h1").info().state().damagedReplicas()).isOne();
-            assertThat(hosts.problems("h1").toString()).contains("[2]. Restore or destroy");
+            assertThat(hosts.host("h1")
+                            .health()
+                            .problemsOf(ProblemKind.STORE_DAMAGED)
+                            .toString())
+                    .contains("[2]");
             hosts.read("h1", 3);
             hosts.await(hosts.host("h2").transferLeadership(3, sound, SharedStage.TIMEOUT));
             hosts.await(hosts.host("h1").groups().rebuild(2, SharedStage.TIMEOUT));
@@ -204,11 +207,8 @@ class SharedRecoveryTest {
             hosts.write("h2", 3, "more=2");
             hosts.runUntil(() -> false, 60_000);
 
-            assertThat(hosts.host("h1")
-                            .health()
-                            .problemsOf(ProblemKind.STORE_NEEDS_RESTART)
-                            .toString())
-                    .contains("refuses all writes");
+            assertThat(hosts.host("h1").health().problemsOf(ProblemKind.STORE_NEEDS_RESTART))
+                    .isNotEmpty();
             assertThatThrownBy(() -> hosts.await(hosts.host("h1").groups().rebuild(3, SharedStage.TIMEOUT)))
                     .hasMessageContaining("cannot be rebuilt here");
             for (long group = 1; group <= 3; group++) {

@@ -6,6 +6,7 @@ import io.flotilla.HostInfo;
 import io.flotilla.NodeHost;
 import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaRole;
+import io.flotilla.engine.identity.RefusedHosts;
 import io.flotilla.example.kv.cluster.KeyReads;
 import io.flotilla.example.kv.cluster.NodeCall.Empty;
 import io.flotilla.example.kv.cluster.NodeCalls;
@@ -44,8 +45,6 @@ public final class Readiness implements AutoCloseable {
     /** The condition for moving a node's data directory aside. A leader alone may be damaged, or have no majority. */
     public static final String RUNS_ELSEWHERE =
             "each of the node's groups has a working majority and an undamaged replica on the other nodes";
-
-    private static final String LOST_STORE = "wiped or replaced";
 
     private static final String LOST_STORE_ADVICE =
             "the cluster knows this host with a different data directory. Mount that one if it exists. To rejoin"
@@ -250,8 +249,7 @@ public final class Readiness implements AutoCloseable {
             return health.has(ProblemKind.SECOND_CLUSTER);
         }
         return host.info().connections().values().stream()
-                .anyMatch(connection -> connection.lastProblem().contains("refused by ")
-                        && connection.lastProblem().contains(LOST_STORE));
+                .anyMatch(connection -> RefusedHosts.refusesNewStore(connection, config.hostId()));
     }
 
     @Override
