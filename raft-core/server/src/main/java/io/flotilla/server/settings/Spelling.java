@@ -20,8 +20,8 @@ public final class Spelling {
      * Whether a name is so near that it can hardly mean anything else: by one edit for each four characters, and by at
      * most two. Other programs set variables with the same prefix, so a mere suggestion must not refuse them.
      */
-    public static boolean isTypo(String unknown, String name) {
-        return distance(unknown, name) <= Math.min(2, name.length() / 4);
+    public static boolean isTypo(String name, String known) {
+        return distance(name, known) <= Math.min(2, known.length() / 4);
     }
 
     /** The Levenshtein distance. */
