@@ -39,7 +39,8 @@ public final class RefusedHosts {
         return connection.lastProblem().contains(describeAnyNewStore(hostId));
     }
 
-    private static String describeAnyNewStore(String hostId) {
+    /** The start of each refusal of a new store of that host. */
+    public static String describeAnyNewStore(String hostId) {
         return "host " + hostId + " has store incarnation ";
     }
 

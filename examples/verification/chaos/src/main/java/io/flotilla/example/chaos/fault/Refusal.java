@@ -1,12 +1,12 @@
 package io.flotilla.example.chaos.fault;
 
+import io.flotilla.engine.identity.RefusedHosts;
 import io.flotilla.example.chaos.fault.Fault.Violation;
 import io.flotilla.example.kv.demo.NodeClient;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
-import java.util.regex.Pattern;
 
 /**
  * Checks that every other node refuses a wiped node, which may have sent any of them a vote or an acknowledgement. The
@@ -59,12 +59,6 @@ final class Refusal {
             throw new Violation("node " + id + " was wiped but reports ready");
         }
         last = reply.text();
-        missing.removeIf(other -> refusalPattern(other).matcher(last).find());
-    }
-
-    /** Matches the handshake error with which {@code other} refuses the wiped node. */
-    private Pattern refusalPattern(String other) {
-        return Pattern.compile(Pattern.quote("refused by " + other + ": host " + id + " ")
-                + "(?:(?!refused by ).)*?wiped or replaced");
+        missing.removeIf(other -> last.contains(other + ": " + RefusedHosts.describeAnyNewStore(id)));
     }
 }

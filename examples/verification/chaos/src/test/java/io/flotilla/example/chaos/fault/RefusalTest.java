@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.engine.identity.RefusedHosts;
 import io.flotilla.example.chaos.fault.Fault.Violation;
 import io.flotilla.example.chaos.fault.Refusal.Probe;
 import io.flotilla.example.kv.demo.NodeClient;
@@ -18,11 +19,9 @@ import org.junit.jupiter.api.Test;
 class RefusalTest {
     private static final String WAITING = "3 of 3 groups are not ready, such as group 0. ";
     private static final String BY_N2 =
-            "host n2 is not connected: refused by n2: host n1 comes with store 5e1, but n2 has"
-                    + " met it with store 77aa: its store was wiped or replaced, and what it promised is forgotten";
+            "host n2 is not connected: refused by n2: " + RefusedHosts.describeNewStore("n1", 1);
     private static final String BY_N3 =
-            "host n3 is not connected: refused by n3: host n1 comes with store 5e1, but n3 has"
-                    + " met it with store 77aa: its store was wiped or replaced, and what it promised is forgotten";
+            "host n3 is not connected: refused by n3: " + RefusedHosts.describeNewStore("n1", 1);
 
     private final Refusal refusal = new Refusal("n1", List.of("n2", "n3"));
 
@@ -60,7 +59,7 @@ class RefusalTest {
 
     @Test
     void nodeThatRefusesPeersDoesNotCountAsRefused() {
-        String other = BY_N2.replace("host n1 comes", "host n4 comes");
+        String other = BY_N2.replace("host n1 ", "host n4 ");
         Answers answers = new Answers(notReady(other + BY_N3));
         assertThatThrownBy(() -> refusal.await(answers, answers::areLeft))
                 .isInstanceOf(Violation.class)
