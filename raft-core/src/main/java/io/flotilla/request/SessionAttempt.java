@@ -64,8 +64,17 @@ public final class SessionAttempt extends Proposal {
         return path == null || path.tryTake(hostId);
     }
 
-    /** Keeps later commands from following this one, because they could pass it. */
-    public void closePath() {
+    /**
+     * The command travels from one host to another, where other messages pass the pieces of a large one. So no later
+     * command may follow that one. A relay leaves this to its client, which knows whether its commands need an order.
+     */
+    public void onForwarded() {
+        if (isLarge() && !isRelayed()) {
+            closePath();
+        }
+    }
+
+    private void closePath() {
         if (path != null) {
             path.close();
         }

@@ -236,6 +236,9 @@ final class LeaderRoutes {
         call.leader = route.lastLeader;
         call.unansweredLookups = 0;
         call.leaderOnly = route.relay == null;
+        if (!call.leaderOnly && call.request instanceof SessionAttempt attempt) {
+            attempt.onForwarded();
+        }
         route.sentBytes += call.weight();
         if (!call.isReadOnly()) {
             route.lastCommand = call;

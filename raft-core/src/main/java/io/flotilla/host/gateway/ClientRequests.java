@@ -27,7 +27,6 @@ import io.flotilla.request.Futures;
 import io.flotilla.request.GroupCallRequest;
 import io.flotilla.request.MessageLimits;
 import io.flotilla.request.Proposal;
-import io.flotilla.request.SessionAttempt;
 import io.flotilla.spi.BadFrameException;
 import io.flotilla.spi.HandshakeRefusedException;
 import io.flotilla.spi.HandshakeRefusedException.Reason;
@@ -193,7 +192,7 @@ final class ClientRequests {
         }
         requireRightServer(request);
         Proposal proposal = inSession && operation == SessionEntry.COMMAND && !ClientProtocol.isLeaderOnly(request)
-                ? SessionAttempt.relayed(groupId, payload, timeoutNs(request), relayPaths.pathOf(groupId, payload))
+                ? relayPaths.newAttempt(groupId, payload, timeoutNs(request))
                 : new Proposal(groupId, request.kind(), payload, timeoutNs(request), routing(request), 0);
         proposal.markForRemoteCaller();
         host.requests().metrics().countWhenDone(HostMetrics.Operation.PROPOSAL, proposal);

@@ -2,6 +2,9 @@ package io.flotilla.host.gateway;
 
 import io.flotilla.codec.SessionEntry;
 import io.flotilla.request.CommandPath;
+import io.flotilla.request.Futures;
+import io.flotilla.request.SessionAttempt;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 
 /**
@@ -14,25 +17,60 @@ import java.util.LinkedHashMap;
 final class RelayPaths {
     private static final int MAX_SESSIONS = 16_384;
 
-    private record Session(long groupId, long id, long token) {}
+    /** Comparable, because a client chooses the fields, and could make their hashes collide. */
+    private record Session(long groupId, long id, long token) implements Comparable<Session> {
+        private static final Comparator<Session> ORDER = Comparator.comparingLong(Session::groupId)
+                .thenComparingLong(Session::id)
+                .thenComparingLong(Session::token);
 
-    private record Last(long sequence, CommandPath path) {}
+        @Override
+        public int compareTo(Session other) {
+            return ORDER.compare(this, other);
+        }
+    }
+
+    /** A session's newest command. */
+    private static final class Newest {
+        final long sequence;
+        final CommandPath path;
+        volatile boolean isApplied;
+
+        Newest(long sequence, CommandPath path) {
+            this.sequence = sequence;
+            this.path = path;
+        }
+
+        /**
+         * Whether the next command could pass one that may still succeed. Repetitions are sent in order, so the first
+         * of them goes back in the sequence.
+         */
+        boolean binds(long nextSequence) {
+            return !isApplied && !(path.isClosed() && nextSequence <= sequence);
+        }
+    }
 
     /** The least recently used comes first. */
-    private final LinkedHashMap<Session, Last> sessions = new LinkedHashMap<>();
+    private final LinkedHashMap<Session, Newest> sessions = new LinkedHashMap<>();
 
-    /** Returns the path for a session command that has just arrived. */
-    CommandPath pathOf(long groupId, byte[] entry) {
+    /** Returns the attempt for a session command that has just arrived. */
+    SessionAttempt newAttempt(long groupId, byte[] entry, long timeoutNs) {
         Session session = new Session(groupId, SessionEntry.sessionId(entry, 0), SessionEntry.token(entry, 0));
         long sequence = SessionEntry.sequence(entry, 0);
-        Last last = sessions.get(session);
-        // Repetitions are sent in order, so the first of them goes back in the sequence.
-        CommandPath path =
-                last == null || (last.path.isClosed() && sequence <= last.sequence) ? new CommandPath() : last.path;
-        sessions.putLast(session, new Last(sequence, path));
+        Newest before = sessions.get(session);
+        Newest newest =
+                new Newest(sequence, before != null && before.binds(sequence) ? before.path : new CommandPath());
+        sessions.putLast(session, newest);
         if (sessions.size() > MAX_SESSIONS) {
             sessions.pollFirstEntry();
         }
-        return path;
+        SessionAttempt attempt = SessionAttempt.relayed(groupId, entry, timeoutNs, newest.path);
+        var unused = attempt.whenComplete((result, cause) -> {
+            if (cause == null) {
+                newest.isApplied = true;
+            } else {
+                attempt.onFailed(Futures.toFlotillaException(cause)); // also for a refusal before it was routed
+            }
+        });
+        return attempt;
     }
 }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.GroupCaller;
 import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
+import io.flotilla.config.Limits;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.sim.ClientProcess;
 import io.flotilla.sim.Stage;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -29,7 +31,7 @@ class DefaultProposalUnderLoadTest {
 
     private static final Duration SECOND = Duration.ofSeconds(1);
 
-    private final Service service = new Service();
+    private final Service service = new Service((host, config) -> config.maxMessageBytes(2 << 20));
     private final Fleet fleet = service.fleet;
     private final Stage stage = service.stage;
     private final List<CompletableFuture<ProposalResult>> writes = new ArrayList<>();
@@ -37,11 +39,7 @@ class DefaultProposalUnderLoadTest {
     @ParameterizedTest
     @CsvSource({"RAW, h2", "DEFAULT, h2", "RAW, h4", "DEFAULT, h4"})
     void transferFailsNoCallOfARelayedClient(Form form, String relay) {
-        ClientProcess process = service.start(relay + ":1");
-        Fleet.HOSTS.stream()
-                .filter(host -> !host.equals(relay))
-                .forEach(host -> process.network().setCut(host, true));
-        GroupCaller client = warm(process.client());
+        GroupCaller client = relayedBy(relay);
         writeFor(client, form, TIMEOUT, 100, 1);
         var unused = fleet.host(1).transferLeadership(1, 3, TIMEOUT);
         writeFor(client, form, TIMEOUT, 500, 1);
@@ -71,6 +69,43 @@ class DefaultProposalUnderLoadTest {
         stage.setLoss("h4", "h1", 0);
         writeFor(caller, form, SECOND, 1_000, 4);
         assertNoneFails();
+    }
+
+    /** A refusal would cost a second round trip, and a search for the leader. */
+    @ParameterizedTest
+    @EnumSource
+    void relayRefusesNoCommandAfterAnAppliedOne(Form form) {
+        GroupCaller client = relayedBy("h2");
+        stage.setDelays(20);
+        fleet.await(fleet.host(1).transferLeadership(1, 3, TIMEOUT));
+        stage.runFor(1_000);
+
+        fleet.await(propose(client, form, Duration.ofMillis(150)));
+    }
+
+    @Test
+    void relayedLargeCommandsKeepTheirOrderOrRunTogether() {
+        GroupCaller client = relayedBy("h2");
+        stage.setDelays(20);
+        byte[] large = new byte[Limits.MAX_FRAME_BYTES + 1];
+        for (int i = 0; i < 8; i++) {
+            writes.add(client.propose(1, i % 2 == 0 ? large : COMMAND, Duration.ofSeconds(3)));
+        }
+        assertThat(writes.stream().map(write -> fleet.await(write).value())).isSorted();
+
+        for (int i = 0; i < 8; i++) {
+            writes.add(client.sessions().propose(1, large, Duration.ofSeconds(2)));
+        }
+        assertNoneFails();
+    }
+
+    private GroupCaller relayedBy(String relay) {
+        ClientProcess process =
+                stage.startClient("h5", List.of(relay + ":1"), config -> config.maxMessageBytes(2 << 20));
+        Fleet.HOSTS.stream()
+                .filter(host -> !host.equals(relay))
+                .forEach(host -> process.network().setCut(host, true));
+        return warm(process.client());
     }
 
     private GroupCaller warm(GroupCaller caller) {
