@@ -565,7 +565,7 @@ public final class Replica extends Scheduled {
             requests().onRemoved();
             // Publish the removal first: callers whose requests fail here retry elsewhere only if they see the removal.
             handle.publishRemoval();
-            disable("removed from its group", null);
+            disable(ProblemKind.REPLICA_FAILED, "removed from its group", null);
             services.onRemoved(this);
         } else if (raft.isDestroyed()) {
             destroy();
@@ -576,7 +576,7 @@ public final class Replica extends Scheduled {
     public void destroy() {
         if (!handle.isRemoved()) {
             failPending(new FlotillaException.GroupDestroyed(Outcome.UNKNOWN, key.groupId()));
-            disable("its group was destroyed", null);
+            disable(ProblemKind.REPLICA_FAILED, "its group was destroyed", null);
             handle.publishDestruction();
             services.onRemoved(this);
         }
@@ -673,18 +673,13 @@ public final class Replica extends Scheduled {
         if (failure == null) {
             String awaited = handle.machine().restartCondition(cause);
             String text = awaited == null ? reason : reason + "; the replica restarts by itself once " + awaited;
-            disable(text, cause);
+            disable(ProblemKind.REPLICA_FAILED, text, cause);
             handle.publishQuarantine(text, awaited != null);
             services.onFailure(key, text, cause, durable && awaited == null);
         }
     }
 
     /** Disables this replica until its next start, without a quarantine. */
-    public void disable(String reason, @Nullable Throwable cause) {
-        disable(ProblemKind.REPLICA_FAILED, reason, cause);
-    }
-
-    /** As {@link #disable(String, Throwable)}, for a cause that has a kind of its own. */
     public void disable(ProblemKind kind, String reason, @Nullable Throwable cause) {
         if (failure != null) {
             return;

@@ -2,6 +2,7 @@ package io.flotilla.engine.worker;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.ProblemKind;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.runtime.MemoryShares;
@@ -381,7 +382,7 @@ public final class ActiveReplicas {
     /** Disables all replicas because of a host-wide failure. */
     public void disableAll(String reason) {
         for (Replica replica : all()) {
-            replica.disable(reason, null);
+            replica.disable(ProblemKind.REPLICA_FAILED, reason, null);
         }
     }
 
