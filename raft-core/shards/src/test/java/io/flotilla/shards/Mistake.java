@@ -48,15 +48,15 @@ enum Mistake {
     /** A group rejects some commands after it has applied them. */
     REJECTS_APPLIED("nothing that was refused is applied", 1),
     /** A backup counts although the shards have changed. */
-    BACKUP_IS_NOT_CHECKED("a backup", 1),
+    BACKUP_IS_NOT_CHECKED("a backup", 4),
     /** A source still owns what it has given. */
     GIVE_KEEPS_OWNERSHIP("one owner", 1),
     /** A repaired group keeps the hashes that another has won. */
-    RESOLVE_KEEPS_OWNERSHIP("one owner", 2),
+    RESOLVE_KEEPS_OWNERSHIP("one owner", 10),
     /** A group answers queries for keys that it does not own. */
     READS_IGNORE_OWNERSHIP("linearizable from the start", 4),
     /** A repaired group answers queries before it is reconciled. */
-    READS_IGNORE_REPAIR("linearizable after repair", 2),
+    READS_IGNORE_REPAIR("linearizable after repair", 10),
     /** A page of a listing lacks its keys. */
     LISTING_SKIPS_KEYS("a listing lacks", 1),
     /** A page of a listing has its keys twice. */
@@ -70,7 +70,7 @@ enum Mistake {
     /** A group leaves out the last key that its answer has reached. */
     SEARCH_SKIPS_A_KEY(SortedSearches.COMPLETE, 4),
     /** A new leader keeps the offset of its predecessor's clock. */
-    CLOCK_OUTLIVES_ITS_TERM(FeatureChecks.DATE, 4),
+    CLOCK_OUTLIVES_ITS_TERM(FeatureChecks.DATE, 2),
     /** A target fires the timers that it takes at once. */
     TAKE_SHORTENS_TIMERS(FeatureChecks.NEVER_EARLY, 1),
     /** A target rounds the deadlines that it takes up to whole seconds. */
@@ -88,7 +88,7 @@ enum Mistake {
     TAKE_SKIPS_TERM_ENTRIES(LookupTables.INVARIANT, 1),
 
     /** A message does not move with its sender. */
-    TAKE_DROPS_MESSAGES(Bank.IN_ORDER, 4),
+    TAKE_DROPS_MESSAGES(Bank.IN_ORDER, 2),
 
     /** The release record of a message gets a new id when it moves, so it misses the receipt. */
     TAKE_RENAMES_MESSAGES(Bank.NO_IDS_LEFT, 1),
@@ -100,25 +100,25 @@ enum Mistake {
     RELEASE_IS_NOT_FENCED(Bank.ONCE, 4),
 
     /** A receiver deletes old rows of that log, and still takes the attempts that need them. */
-    FORGETTING_KEEPS_THE_START(Bank.ONCE, 3),
+    FORGETTING_KEEPS_THE_START(Bank.ONCE, 2),
 
     /** A relay only rotates over the pairs of keys. */
     KEYS_TAKE_NO_TURNS(NeighboursEpisode.BOUNDED, 4),
 
     /** A target sends the messages that it takes in reverse. */
-    TAKE_REVERSES_MESSAGES(Bank.IN_ORDER, 1),
+    TAKE_REVERSES_MESSAGES(Bank.IN_ORDER, 2),
 
     /** A receiver stores the id of a refused message without the refusal. */
     RECEIPT_FORGETS_REFUSAL(Bank.TOTAL, 5),
 
     /** A held group delivers and settles. */
-    HOLD_IS_IGNORED(Bank.CUT, 2),
+    HOLD_IS_IGNORED(Bank.CUT, 3),
 
     /** A backup counts as a cut although its hold has lapsed. */
     HOLD_IS_NOT_CHECKED(Bank.CUT, 2),
 
     /** A reconciliation does not record its doubt. */
-    RESOLVE_HIDES_REPAIR(Bank.WARNS, 4);
+    RESOLVE_HIDES_REPAIR(Bank.WARNS, 6);
 
     /** A part of the message of the check that must fail. */
     final String invariant;
