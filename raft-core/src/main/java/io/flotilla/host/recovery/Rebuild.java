@@ -65,10 +65,12 @@ final class Rebuild {
     private volatile @Nullable StateMachineFactory factory;
 
     private volatile boolean joinRequested;
-    /** Whether the group has added this host again, so that its absence means that another call has removed it. */
+    /** Whether the group has added this host again, so that its absence means a later removal. */
     private volatile boolean added;
 
     private volatile boolean joined;
+    /** Why the new replica has last failed to join. Placement gives up such an addition. */
+    private volatile @Nullable String obstacle;
     /** Completes when every call of the old state machine has returned. */
     private volatile CompletableFuture<?> released = CompletableFuture.completedFuture(null);
 
@@ -166,9 +168,9 @@ final class Rebuild {
     }
 
     private FlotillaException removedByOthers() {
-        return new FlotillaException.InvalidRequest(
-                old
-                        + " cannot be rebuilt, because another call has removed this host from the group; add it with Groups.addMember");
+        String cause = obstacle == null ? "" : ", after its new replica failed to join (" + obstacle + ")";
+        return new FlotillaException.InvalidRequest(old + " cannot be rebuilt, because the group has removed this host"
+                + cause + "; add it with Groups.addMember, unless placement manages the group");
     }
 
     /** Prefers the resolver's factory, because that of the last start may be bound to the old replica's storage. */
@@ -372,10 +374,12 @@ final class Rebuild {
     private CompletableFuture<?> join(Membership membership) {
         long groupId = old.groupId();
         boolean isMember = membership.hasHost(host.hostId());
+        String failure = host.lifecycle().failures().joinFailures().get(groupId);
+        noteObstacle(failure);
         if (added && !isMember) {
             throw removedByOthers();
         }
-        if (!added && (isMember || host.lifecycle().failures().joinFailures().containsKey(groupId))) {
+        if (!added && (isMember || failure != null)) {
             added = true;
             return storeIntent(Objects.requireNonNull(role));
         }
@@ -398,12 +402,8 @@ final class Rebuild {
                     });
         }
         if (!host.lifecycle().slots.isLocal(groupId)) {
-            throw Deadline.notYet(host.lifecycle()
-                    .failures()
-                    .joinFailures()
-                    .getOrDefault(
-                            groupId,
-                            joinRequested ? "the join was stopped; call Groups.startAll" : describeDeletion()));
+            throw Deadline.notYet(Objects.requireNonNullElse(
+                    failure, joinRequested ? "the join was stopped; call Groups.startAll" : describeDeletion()));
         }
         if (isMember || isCancelled()) {
             throw Deadline.notYet("this host waits for the leader's invitation");
@@ -415,6 +415,12 @@ final class Rebuild {
                         groupId,
                         new MembershipEdit.OneHost(host.hostId(), spec),
                         host.requests().attemptTimeout());
+    }
+
+    private void noteObstacle(@Nullable String failure) {
+        if (failure != null) {
+            obstacle = failure;
+        }
     }
 
     private String describeDeletion() {
@@ -429,11 +435,13 @@ final class Rebuild {
             var unused = storeIntent(Objects.requireNonNull(role));
         }
         joined = true;
+        noteObstacle(host.lifecycle().failures().openFailureOf(old.groupId()));
         ReplicaHandle handle = host.replicas().member(old.groupId());
         if (handle == null) {
             throw Deadline.notYet("the new replica is not running");
         }
         handle.markReplacement();
+        noteObstacle(handle.snapshotFailure());
         if (handle.status().hasFailed()) {
             throw new FlotillaException.InvalidRequest("the successor of " + old + " has failed too ("
                     + handle.statusText() + "); fix the cause before another rebuild");

@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /** Why replicas of this host failed to start, to join or to restore a snapshot. Also paces retries. Thread safe. */
 public final class StartFailures {
@@ -93,6 +94,11 @@ public final class StartFailures {
 
     public synchronized boolean hasFailedToOpen(long groupId) {
         return recorded.containsKey(groupId);
+    }
+
+    /** Returns the group's entry of {@link #openFailures}, or null. */
+    public synchronized @Nullable String openFailureOf(long groupId) {
+        return recorded.get(groupId);
     }
 
     /** Forgets the failures of a group whose replica has started or is no longer wanted. */

@@ -15,6 +15,7 @@ import io.flotilla.fleet.Fleet;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.statemachine.StateMachineKind;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -23,6 +24,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Placement beside a host that fails. The groups start on h1 to h3, and h1 leads them. */
@@ -88,6 +90,27 @@ class PlacementFaultsTest {
 
         fleet.failingToOpen.clear();
         assertThat(fleet.stage.runUntil(() -> replicas(4) == 3, 120_000)).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, no space left", "false, too many open files"})
+    void rebuildThatPlacementGivesUpNamesTheCause(boolean fullDisk, String cause) {
+        configure(3, "h1", "h2", "h3");
+        IntStream.range(0, 3).forEach(each -> fleet.write(1));
+        fleet.compact(1, 2, 3);
+        if (fullDisk) {
+            fleet.stage.snapshots("h3").setFull(true);
+        } else {
+            fleet.failingToOpen.add("h3");
+        }
+
+        assertThat(fleet.failure(fleet.host(3).groups().rebuild(1, Duration.ofMinutes(1))))
+                .hasMessageContainingAll("has removed this host", cause);
+
+        fleet.stage.snapshots("h3").setFull(false);
+        fleet.failingToOpen.clear();
+        fleet.until(() -> fleet.host(3).reads().hasActiveVoter(1), 120_000);
+        assertThat(fleet.count(3)).isEqualTo(3L);
     }
 
     @ParameterizedTest
