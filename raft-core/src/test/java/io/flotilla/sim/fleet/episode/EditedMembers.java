@@ -97,9 +97,9 @@ final class EditedMembers {
                 stage.setCut(newHost, oldHost, false);
             }
             default -> {
-                stage.setLoss(newHost, oldHost, (int) episode.numbers.pick(30, 100));
+                stage.setCut(newHost, oldHost, true);
                 watch(lastsMs);
-                stage.setLoss(newHost, oldHost, 0);
+                stage.setCut(newHost, oldHost, false);
             }
         }
     }
