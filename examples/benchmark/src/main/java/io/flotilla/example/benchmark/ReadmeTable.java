@@ -11,8 +11,13 @@ import java.util.StringJoiner;
 
 /** Renders the README's figures from the raw results, with two significant digits. */
 final class ReadmeTable {
-    private static final List<String> ROWS =
-            List.of("write-48x16-w256", "read-48-w1", "write-1x128-w1024", "orders-rate");
+    private static final List<String> ROWS = List.of(
+            "failover-kill-10",
+            "failover-silence-10",
+            "write-48x16-w256",
+            "read-48-w1",
+            "write-1x128-w1024",
+            "orders-rate");
     private static final String BUSY = "busy-";
     private static final List<String> ON_DISK = List.of("flotilla-rocksdb", "dragonboat-pebble-disk");
     private static final MathContext DIGITS = new MathContext(2);
@@ -52,7 +57,7 @@ final class ReadmeTable {
                     .findFirst()
                     .orElseThrow();
             RowResults found = RowResults.read(results, row);
-            RowResults.Figure peer = found.bestPeer(Metric.OPS);
+            RowResults.Figure peer = found.bestPeer(row.metrics().getFirst());
             out.append(new StringJoiner(" | ", "| ", " |\n")
                     .add(row.title())
                     .add(cell(row, found, RowResults.DEFAULT))
@@ -63,11 +68,12 @@ final class ReadmeTable {
     }
 
     private static String cell(Row row, RowResults found, String system) {
-        if (found.median(system, Metric.OPS).isEmpty()) {
+        Metric metric = row.metrics().getFirst();
+        if (found.median(system, metric).isEmpty()) {
             return "–";
         }
         String tail = row.metrics().contains(Metric.P99) ? "; p99 " + figure(found, system, Metric.P99) : "";
-        return figure(found, system, Metric.OPS) + "/s" + tail;
+        return figure(found, system, metric) + (metric == Metric.OPS ? "/s" : "") + tail;
     }
 
     private static String figure(RowResults found, String system, Metric metric) {
@@ -77,6 +83,7 @@ final class ReadmeTable {
         }
         return switch (metric) {
             case P50, P99 -> round(median.getAsDouble() / 1000) + " ms";
+            case FAILOVER -> round(median.getAsDouble()) + " ms";
             case RESTART -> round(median.getAsDouble()) + " s";
             default -> round(median.getAsDouble());
         };
