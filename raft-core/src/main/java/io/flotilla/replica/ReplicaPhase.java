@@ -10,6 +10,10 @@ import java.util.Set;
  * <p>One owner holds the phase at a time. From {@link #STARTING} to {@link #REMOVED} that is the step worker, which
  * publishes it in the {@link ReplicaHandle}. Otherwise it is the host's {@code ReplicaSlots}, whose {@code phaseOf}
  * covers both. Each owner asserts {@link #mayBecome}.
+ *
+ * <p>On the step worker, {@code Lifecycle} enters the phases of a start, {@code SnapshotInstaller} those of an
+ * installation, and {@code Replica} those of a failure while it runs. {@code StatusPublisher} derives {@link #RUNNING}
+ * and {@link #AWAITING_UPGRADE} from the replica's state.
  */
 public enum ReplicaPhase {
     /** The host has no replica of the group. It may have a tombstone. */
