@@ -111,7 +111,7 @@ public final class FailoverBench {
             List<String> seeds = ports.stream().map(port -> "127.0.0.1:" + port).toList();
             ClusterClient client = ClusterClient.connect(
                     Cluster.DEPLOYMENT, seeds, Wiring.real().transport());
-            measure(group -> client.sessions().propose(group, new byte[16], TIMEOUT), victim -> {});
+            measure(group -> client.propose(group, new byte[16], TIMEOUT), victim -> {});
         } else {
             PeerWriter writer = new PeerWriter(hosts, groups);
             measure(writer::write, writer::avoid);
