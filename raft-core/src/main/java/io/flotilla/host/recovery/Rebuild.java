@@ -168,9 +168,10 @@ final class Rebuild {
     }
 
     private FlotillaException removedByOthers() {
-        String cause = obstacle == null ? "" : ", after its new replica failed to join (" + obstacle + ")";
-        return new FlotillaException.InvalidRequest(old + " cannot be rebuilt, because the group has removed this host"
-                + cause + "; add it with Groups.addMember, unless placement manages the group");
+        String cause = obstacle == null ? "" : "; its new replica last failed with: " + obstacle + "; fix that cause";
+        return new FlotillaException.InvalidRequest(old + " cannot be rebuilt, because this host was removed from the"
+                + " group, or its replica was deleted" + cause + "; placement then restores the copy. Without"
+                + " placement, remove this host if it is still a member, and add it with Groups.addMember");
     }
 
     /** Prefers the resolver's factory, because that of the last start may be bound to the old replica's storage. */
