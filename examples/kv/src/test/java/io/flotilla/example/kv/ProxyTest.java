@@ -116,7 +116,7 @@ class ProxyTest extends NodesTestBase {
         }
         // The first error ends the running stream, and the second answers a reconnect.
         TestNodes.await(() -> assertThat(logged("refused!")).hasSizeGreaterThan(refusals + 1));
-        TestNodes.await(() -> assertThat(nodes.result(1, "/raft/key?key=service")
+        TestNodes.await(() -> assertThat(nodes.result(1, "/raft/key?key=service&sync=false")
                         .getAsJsonObject()
                         .get("ttlMs")
                         .getAsLong())
