@@ -189,8 +189,6 @@ class SharedRealHostTest {
             assertThat(tryWrite(hosts.host("a"), 2, 100_000)).isFalse();
 
             hosts.host("a").groups().destroy(1, TIMEOUT).join();
-            await().during(Duration.ofSeconds(3)).until(() -> !tryWrite(hosts.host("a"), 2, 100_000));
-            disk.free();
             awaitWrite(hosts.host("a"), 2);
 
             await().atMost(Duration.ofSeconds(40))
