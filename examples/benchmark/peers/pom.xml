@@ -11,9 +11,8 @@
   <description>Runs SOFAJRaft, RheaKV, Ratis and Aeron Cluster under the benchmark's load</description>
   <properties>
     <flotilla.module>io.flotilla.example.benchmark.peers</flotilla.module>
-    <!-- The versions that SOFAJRaft and Aeron need. Flotilla itself does not run here. -->
+    <!-- The version that SOFAJRaft needs. Flotilla itself does not run here. -->
     <netty.version>4.1.118.Final</netty.version>
-    <agrona.version>2.0.1</agrona.version>
     <ratis.version>3.3.0</ratis.version>
   </properties>
 
@@ -33,7 +32,7 @@
     <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-netty</artifactId><version>${ratis.version}</version></dependency>
     <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-grpc</artifactId><version>${ratis.version}</version></dependency>
     <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-metrics-default</artifactId><version>${ratis.version}</version></dependency>
-    <dependency><groupId>io.aeron</groupId><artifactId>aeron-cluster</artifactId><version>1.47.4</version></dependency>
+    <dependency><groupId>io.aeron</groupId><artifactId>aeron-cluster</artifactId><version>1.51.0</version></dependency>
   </dependencies>
 
   <build>
