@@ -170,8 +170,9 @@ final class Rebuild {
     private FlotillaException removedByOthers() {
         String cause = obstacle == null ? "" : "; its new replica last failed with: " + obstacle + "; fix that cause";
         return new FlotillaException.InvalidRequest(old + " cannot be rebuilt, because this host was removed from the"
-                + " group, or its replica was deleted" + cause + "; placement then restores the copy. Without"
-                + " placement, remove this host if it is still a member, and add it with Groups.addMember");
+                + " group or is leaving it, or its replica was deleted" + cause + "; unless placement restores the"
+                + " copy, add this host with Groups.addMember. After Groups.deleteReplica, call Groups.removeMember"
+                + " first");
     }
 
     /** Prefers the resolver's factory, because that of the last start may be bound to the old replica's storage. */

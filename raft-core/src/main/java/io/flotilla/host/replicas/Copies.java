@@ -31,7 +31,7 @@ public record Copies(
     private static final int MAX_LINES = 20;
 
     /** A group with fewer copies than configured. */
-    public record Shortage(int copies, int wanted, boolean hasWitness) {}
+    public record Shortage(int copies, int wanted) {}
 
     public @Nullable PlacementConfig config() {
         Placement found = placement.get();
@@ -107,9 +107,7 @@ public record Copies(
             int copies = count(groupId, membership, MemberRole.VOTER) - (isSound ? 0 : 1);
             int wanted = config.replicasOf(groupId);
             if (copies < wanted) {
-                groups.put(
-                        groupId,
-                        new Shortage(copies, wanted, !membership.witnesses().isEmpty()));
+                groups.put(groupId, new Shortage(copies, wanted));
             }
         }
     }
@@ -135,10 +133,8 @@ public record Copies(
                     ProblemKind.TOO_FEW_COPIES,
                     group.getKey(),
                     "group " + group.getKey() + " has only " + shortage.copies + " of " + shortage.wanted
-                            + " copies; "
-                            + (shortage.hasWitness
-                                    ? "placement leaves a group with a witness alone, so add a voter yourself"
-                                    : "stop none of its hosts until placement has added the others")));
+                            + " copies; stop none of its hosts until placement has added the others. If the group has a"
+                            + " permanent learner or witness, add them yourself"));
         });
         if (groups.size() > MAX_LINES) {
             problems.add(Problem.of(

@@ -198,6 +198,27 @@ class RebuildTest {
         assertStaysOut(fleet);
     }
 
+    @Test
+    void adviceDuringAPendingRemovalKeepsTheVoter() {
+        Fleet fleet = new Fleet(StateMachineKind.IN_MEMORY).create(1, 3);
+        fleet.write(1);
+        fleet.crash(2);
+        fleet.write(1);
+        fleet.stage.runFor(5_000);
+        assertThat(fleet.failure(fleet.host(1).groups().removeMember(1, "h3", Duration.ofSeconds(2))))
+                .isInstanceOf(FlotillaException.DeadlineExceeded.class);
+
+        assertThat(fleet.failure(fleet.host(3).groups().rebuild(1, TIMEOUT)))
+                .hasMessageContainingAll("is leaving", "add this host with Groups.addMember");
+        fleet.await(fleet.host(1).addMember(1, "h3", "", TIMEOUT));
+        fleet.start(2);
+        fleet.stage.runFor(5_000);
+        fleet.crash(2);
+
+        fleet.write(1);
+        assertThat(fleet.host(1).info(1).membership().voters()).containsEntry(3L, "h3");
+    }
+
     private static Fleet withSuccessorThatCannotOpen() {
         Fleet fleet = new Fleet(StateMachineKind.ON_DISK).create(1, 3);
         fleet.write(1);

@@ -105,7 +105,7 @@ class PlacementFaultsTest {
         }
 
         assertThat(fleet.failure(fleet.host(3).groups().rebuild(1, Duration.ofMinutes(1))))
-                .hasMessageContainingAll("was removed", cause, "placement then restores");
+                .hasMessageContainingAll("was removed", cause, "unless placement restores");
 
         fleet.stage.snapshots("h3").setFull(false);
         fleet.failingToOpen.clear();
