@@ -171,8 +171,8 @@ final class Rebuild {
         String cause = obstacle == null ? "" : "; its new replica last failed with: " + obstacle + "; fix that cause";
         return new FlotillaException.InvalidRequest(old + " cannot be rebuilt, because this host was removed from the"
                 + " group or is leaving it, or its replica was deleted" + cause + "; unless placement restores the"
-                + " copy, add this host with Groups.addMember. After Groups.deleteReplica, call Groups.removeMember"
-                + " first");
+                + " copy, add this host with Groups.addMember, or with Groups.setMember if it was a learner or a witness."
+                + " After Groups.deleteReplica, call Groups.removeMember first");
     }
 
     /** Prefers the resolver's factory, because that of the last start may be bound to the old replica's storage. */

@@ -133,8 +133,8 @@ public record Copies(
                     ProblemKind.TOO_FEW_COPIES,
                     group.getKey(),
                     "group " + group.getKey() + " has only " + shortage.copies + " of " + shortage.wanted
-                            + " copies; stop none of its hosts until placement has added the others. If the group has a"
-                            + " permanent learner or witness, add them yourself"));
+                            + " copies; stop none of its hosts until it has all copies. Placement adds the copies,"
+                            + " except in a group with a witness or a permanent learner: there, add a voter yourself"));
         });
         if (groups.size() > MAX_LINES) {
             problems.add(Problem.of(

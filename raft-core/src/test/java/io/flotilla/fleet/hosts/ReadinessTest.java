@@ -238,5 +238,6 @@ class ReadinessTest {
 
         assertThat(fleet.host(1).info().underReplicatedGroups()).isOne();
         assertThat(fleet.host(1).health()).matches(found -> Problems.names(found, ProblemKind.TOO_FEW_COPIES, 1));
+        assertThat(fleet.host(1).status()).contains("add a voter yourself");
     }
 }
