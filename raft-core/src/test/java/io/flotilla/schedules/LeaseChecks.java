@@ -9,6 +9,7 @@ import io.flotilla.model.internal.Message.HeartbeatResponse;
 import io.flotilla.model.internal.Message.RequestVote;
 import io.flotilla.model.internal.Message.TimeoutNow;
 import io.flotilla.model.internal.Update;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -24,6 +25,10 @@ final class LeaseChecks implements Checks {
 
     /** The arrival of a read round, and the lease duration that was in force on the replica then. */
     private record Arrival(ProtocolNode node, long atNs, long durationNs) {}
+
+    /** Rounds can arrive at the same instant, and a repeated answer to an older round must not shorten a promise. */
+    private static final Comparator<Arrival> BY_TIME_AND_DURATION =
+            Comparator.comparingLong(Arrival::atNs).thenComparingLong(Arrival::durationNs);
 
     private final SafetyChecks logs;
     private final Map<Round, Arrival> arrivals = new HashMap<>();
@@ -55,7 +60,10 @@ final class LeaseChecks implements Checks {
         if (message instanceof HeartbeatResponse response) {
             Arrival arrival = arrivals.get(new Round(node.id(), response.term(), response.readSequence()));
             if (arrival != null) {
-                confirmed.merge(node.id(), arrival, (known, other) -> other.atNs >= known.atNs ? other : known);
+                confirmed.merge(
+                        node.id(),
+                        arrival,
+                        (known, other) -> BY_TIME_AND_DURATION.compare(other, known) >= 0 ? other : known);
             }
         } else if (message instanceof TimeoutNow) {
             termsWithTransfer.add(message.term());
