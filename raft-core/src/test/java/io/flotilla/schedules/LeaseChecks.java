@@ -26,7 +26,7 @@ final class LeaseChecks implements Checks {
     /** The arrival of a read round, and the lease duration that was in force on the replica then. */
     private record Arrival(ProtocolNode node, long atNs, long durationNs) {}
 
-    /** Rounds can arrive at the same instant, and a repeated answer to an older round must not shorten a promise. */
+    /** Rounds can arrive at the same instant, and a repeated answer to an older round must not free the voter. */
     private static final Comparator<Arrival> BY_TIME_AND_DURATION =
             Comparator.comparingLong(Arrival::atNs).thenComparingLong(Arrival::durationNs);
 
