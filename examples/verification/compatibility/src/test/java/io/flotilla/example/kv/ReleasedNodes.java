@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.flotilla.compatibility.ReleasedArchive;
 import io.flotilla.example.infrastructure.Ports;
@@ -26,6 +27,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
@@ -161,6 +163,20 @@ final class ReleasedNodes implements AutoCloseable {
             throw new AssertionError(method + " " + target + " on node " + (node + 1) + ": " + answer.body());
         }
         return JsonParser.parseString(answer.body()).getAsJsonObject().get("result");
+    }
+
+    /** Reads the keys with a prefix linearizably. Each key maps to its value, revision and TTL. */
+    Map<String, JsonObject> scan(int node, String prefix) throws IOException, InterruptedException {
+        Map<String, JsonObject> found = new TreeMap<>();
+        JsonObject page = result(
+                        node, "GET", "/raft/keys?sync=true&limit=1000&prefix=" + URLEncoder.encode(prefix, UTF_8))
+                .getAsJsonObject();
+        assertThat(page.get("next").isJsonNull()).as("all keys fit in one page").isTrue();
+        for (JsonElement element : page.getAsJsonArray("items")) {
+            JsonObject item = element.getAsJsonObject();
+            found.put(item.remove("key").getAsString(), item);
+        }
+        return found;
     }
 
     @Override

@@ -2,7 +2,6 @@ package io.flotilla.example.kv;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.flotilla.compatibility.ReleasedArchive;
@@ -64,11 +63,7 @@ class ReleasedRepairTest {
 
     private static JsonObject scan(ReleasedNodes node) throws Exception {
         JsonObject found = new JsonObject();
-        JsonObject page = node.result(0, "GET", "/raft/keys?limit=1000").getAsJsonObject();
-        for (JsonElement element : page.getAsJsonArray("items")) {
-            JsonObject item = element.getAsJsonObject();
-            found.add(item.remove("key").getAsString(), item);
-        }
+        node.scan(0, "").forEach(found::add);
         return found;
     }
 }

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.flotilla.example.kv.config.KvConfig;
@@ -17,7 +16,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -191,14 +189,7 @@ class ReleasedTaggedDataTest {
 
     /** Reads the keys with a prefix linearizably, in the form of {@code expected.json}. */
     private static Map<String, JsonObject> scan(ReleasedNodes nodes, int node, String prefix) throws Exception {
-        Map<String, JsonObject> found = new TreeMap<>();
-        JsonObject page = nodes.result(node, "GET", "/raft/keys?sync=true&limit=1000&prefix=" + encode(prefix))
-                .getAsJsonObject();
-        assertThat(page.get("next").isJsonNull()).as("all keys fit in one page").isTrue();
-        for (JsonElement element : page.getAsJsonArray("items")) {
-            JsonObject item = element.getAsJsonObject();
-            found.put(item.remove("key").getAsString(), item);
-        }
+        Map<String, JsonObject> found = nodes.scan(node, prefix);
         found.remove(SHORT_LIVED);
         return found;
     }
