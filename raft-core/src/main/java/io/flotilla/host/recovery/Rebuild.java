@@ -46,10 +46,6 @@ import org.slf4j.LoggerFactory;
  * </pre>
  */
 final class Rebuild {
-    static final String HOW_TO_REJOIN =
-            "unless placement restores the copy, add this host with Groups.addMember, or with"
-                    + " Groups.setMember if it was a learner or a witness. After Groups.deleteReplica, call Groups.removeMember first";
-
     private static final Logger LOG = LoggerFactory.getLogger(Rebuild.class);
 
     final ReplicaKey old;
@@ -174,7 +170,9 @@ final class Rebuild {
     private FlotillaException removedByOthers() {
         String cause = obstacle == null ? "" : "; its new replica last failed with: " + obstacle + "; fix that cause";
         return new FlotillaException.InvalidRequest(old + " cannot be rebuilt, because this host was removed from the"
-                + " group or is leaving it, or its replica was deleted" + cause + "; " + HOW_TO_REJOIN);
+                + " group or is leaving it, or its replica was deleted" + cause + "; unless placement restores the"
+                + " copy, add this host with Groups.addMember, or with Groups.setMember if it was a learner or a witness."
+                + " After Groups.deleteReplica, call Groups.removeMember first");
     }
 
     /** Prefers the resolver's factory, because that of the last start may be bound to the old replica's storage. */

@@ -190,8 +190,8 @@ public final class Rebuilds {
                 return null;
             }
             ended = run.rebuild.end();
-            String message = "the rebuild of " + run.rebuild.old + " was cancelled by Groups.deleteReplica; "
-                    + Rebuild.HOW_TO_REJOIN;
+            String message = "the rebuild of " + run.rebuild.old
+                    + " was cancelled by Groups.deleteReplica; add this host with Groups.addMember";
             answer(run, new FlotillaException.Stopped(Outcome.UNKNOWN, message), answers);
         }
         answers.forEach(host.threads()::runCallback);

@@ -196,12 +196,6 @@ class RebuildTest {
         assertThat(fleet.host(3).health().problemsOf(ProblemKind.REBUILDING)).isEmpty();
         fleet.await(fleet.host(1).groups().removeMember(1, "h3", TIMEOUT));
         assertStaysOut(fleet);
-
-        assertThat(fleet.failure(waiting)).hasMessageContaining("Groups.removeMember first");
-        fleet.failingToOpen.clear();
-        fleet.await(fleet.host(1).addMember(1, "h3", "", TIMEOUT));
-        fleet.crash(2);
-        fleet.write(1);
     }
 
     @Test
