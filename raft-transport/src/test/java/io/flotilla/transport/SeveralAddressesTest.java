@@ -95,9 +95,10 @@ class SeveralAddressesTest {
         }
     }
 
-    private static boolean isUp(Transport from) {
+    /** The connection is listed just before the listener hears of it, so this needs both. */
+    private boolean isUp(Transport from) {
         Transport.ConnectionInfo info = from.connections().get("b");
-        return info != null && info.connected();
+        return info != null && info.connected() && atA.events().contains("up b");
     }
 
     @Test
