@@ -60,7 +60,7 @@ public abstract class TransportContract {
         Host a = start("a");
         Host b = start("b");
         connect(a, b);
-        assertThat(a.listener().events()).contains("up b");
+        await("a is told", () -> a.listener().events().contains("up b"));
         assertThat(info(a, "b").connected()).isTrue();
         assertThat(info(a, "b").lastProblem()).isEmpty();
     }
