@@ -100,23 +100,29 @@ flotilla status --wait
 audit
 for id in a b c; do stop $id TERM; done
 
-# The first name waits for the last upgrade. Afterwards, a server cannot return, and its attempt does no harm.
+# Beside 0.12, the first name waits for the last upgrade. Afterwards, a server cannot return, and its attempt does no harm.
+lacks_names() { [ -e "$old/flotilla-raft-core-0.12.0.jar" ]; }
 mode=serve-plain
 configure named
 start a "$new"
 start b "$new"
 start c "$old"
 flotilla status --wait
-if flotilla create-group acme --timeout=5s; then exit 1; fi
+if lacks_names && flotilla create-group acme --timeout=5s; then exit 1; fi
 deploy c "$new"
 flotilla create-group acme
 stop c TERM
 start c "$old"
 flotilla create-group other
-until grep -q 'cannot read the named groups\|version must be' c.log; do
-  kill -0 "${pids[c]}"
-  sleep 1
-done
+if lacks_names; then
+  until grep -q 'cannot read the named groups\|version must be' c.log; do
+    kill -0 "${pids[c]}"
+    sleep 1
+  done
+  echo "== the server of 0.12 has been refused"
+else
+  flotilla status --wait
+fi
 stop c KILL || true
 start c "$new"
 flotilla status --wait
