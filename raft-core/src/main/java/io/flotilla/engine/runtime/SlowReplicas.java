@@ -44,6 +44,9 @@ final class SlowReplicas {
     /** The tasks of forgotten replicas. */
     private final ArrayDeque<GroupWork> released = new ArrayDeque<>(0);
 
+    /** The extra threads whose blocked tasks have returned, and that no further task has taken the place of. */
+    private int returnedThreads;
+
     private volatile boolean isEmpty = true;
     /** May stay true after the last task has left. */
     private volatile boolean hasWaiting;
@@ -61,6 +64,22 @@ final class SlowReplicas {
     void onBlocked(ReplicaHandle replica, long nowNs) {
         slow.computeIfAbsent(replica, any -> new Slow()).blockedNs = nowNs;
         isEmpty = false;
+    }
+
+    void onThreadReturned() {
+        returnedThreads = Math.min(returnedThreads + 1, 2 * maxThreads);
+    }
+
+    /**
+     * Whether a task of this replica gets an extra thread at once, in place of one that has returned. A slow call is
+     * usually followed by another, which would otherwise hold up the pool until it is found to block.
+     */
+    boolean tryReuseThread(ReplicaHandle replica) {
+        if (returnedThreads == 0 || !slow.containsKey(replica)) {
+            return false;
+        }
+        returnedThreads--;
+        return true;
     }
 
     /** Thread safe. */

@@ -291,6 +291,7 @@ public final class TaskPool {
                 if (idle.get() == 0 && (!queue.isEmpty() || slow.hasWaiting())) {
                     worker.retire();
                 }
+                worker.blockedOutsidePool = worker.retired;
             }
         }
         earlyReplacements = replaced > before ? 2 * replaced : Math.min(earlyReplacements, 2 * replaced);
@@ -487,6 +488,8 @@ public final class TaskPool {
         private boolean stopsItsOwner;
         /** Whether a replacement thread was started. If so, this thread exits when its task returns. */
         private volatile boolean retired;
+        /** Whether the thread is replaced, and its task has blocked. Guarded by the pool's lock. */
+        private boolean blockedOutsidePool;
         /** Whether the thread has ended with an exception. Guarded by the pool's lock. */
         private boolean dead;
         /** The task that ran at the last check, with its start and progress. Guarded by the pool's lock. */
@@ -548,6 +551,10 @@ public final class TaskPool {
         /** Returns whether the thread stays. A spare may have rejoined the pool since it has seen itself retired. */
         private boolean leaveOrBecomeSpare() {
             synchronized (TaskPool.this) {
+                if (blockedOutsidePool) {
+                    blockedOutsidePool = false;
+                    slow.onThreadReturned();
+                }
                 if (detached && !stopped && spares.size() < threads) {
                     detached = false;
                     spares.add(this);
@@ -591,6 +598,9 @@ public final class TaskPool {
             synchronized (TaskPool.this) {
                 Runnable work = stopped ? queue.poll() : slow.next(queue::poll, () -> runningReplicas(any -> true));
                 current = work;
+                if (work instanceof GroupWork task && slow.tryReuseThread(task.handle())) {
+                    retire();
+                }
                 return work;
             }
         }

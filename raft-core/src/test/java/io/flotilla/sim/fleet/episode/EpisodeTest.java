@@ -21,6 +21,12 @@ class EpisodeTest {
         forEachSeed(seed -> Neighbours.run(seed, kind));
     }
 
+    /** In this run, the slow calls return together, and the next ones fill the queue ahead of the healthy group. */
+    @Test
+    void secondBurstOfSlowCallsLeavesANeighbourAThread() {
+        Neighbours.run(145, Neighbours.Kind.MANY_SLOW_GROUPS);
+    }
+
     @ParameterizedTest
     @EnumSource
     void historyDoesNotTrapAGroup(Histories.Kind kind, @TempDir Path directory) {
