@@ -27,6 +27,8 @@ final class SlowReplicas {
     private static final class Slow {
         final ArrayDeque<GroupWork> waiting = new ArrayDeque<>(0);
         long blockedNs;
+        /** The extra threads whose blocked tasks have returned, and whose place no further task has taken. */
+        int returnedThreads;
     }
 
     /**
@@ -43,9 +45,6 @@ final class SlowReplicas {
 
     /** The tasks of forgotten replicas. */
     private final ArrayDeque<GroupWork> released = new ArrayDeque<>(0);
-
-    /** The extra threads whose blocked tasks have returned, and that no further task has taken the place of. */
-    private int returnedThreads;
 
     private volatile boolean isEmpty = true;
     /** May stay true after the last task has left. */
@@ -66,8 +65,11 @@ final class SlowReplicas {
         isEmpty = false;
     }
 
-    void onThreadReturned() {
-        returnedThreads = Math.min(returnedThreads + 1, 2 * maxThreads);
+    void onThreadReturned(ReplicaHandle replica) {
+        Slow state = slow.get(replica);
+        if (state != null) {
+            state.returnedThreads = Math.min(state.returnedThreads + 1, maxThreadsOfOne);
+        }
     }
 
     /**
@@ -75,10 +77,11 @@ final class SlowReplicas {
      * usually followed by another, which would otherwise hold up the pool until it is found to block.
      */
     boolean tryReuseThread(ReplicaHandle replica) {
-        if (returnedThreads == 0 || !slow.containsKey(replica)) {
+        Slow state = slow.get(replica);
+        if (state == null || state.returnedThreads == 0) {
             return false;
         }
-        returnedThreads--;
+        state.returnedThreads--;
         return true;
     }
 

@@ -89,6 +89,9 @@ public final class TaskPool {
     /** Detached threads that have returned, and may have costly thread-locals. Guarded by this pool's lock. */
     private final ArrayDeque<ApplyWorker> spares = new ArrayDeque<>(0);
 
+    /** The worker that has last started a task while a replica was slow. Guarded by this pool's lock. */
+    private @Nullable ApplyWorker lastToStart;
+
     private int started;
     private boolean hasThreads;
     private volatile boolean stopped;
@@ -291,7 +294,8 @@ public final class TaskPool {
                 if (idle.get() == 0 && (!queue.isEmpty() || slow.hasWaiting())) {
                     worker.retire();
                 }
-                worker.blockedOutsidePool = worker.retired;
+                worker.blockedOutsidePool =
+                        worker.retired && worker.seen instanceof GroupWork work ? work.handle() : null;
             }
         }
         earlyReplacements = replaced > before ? 2 * replaced : Math.min(earlyReplacements, 2 * replaced);
@@ -488,8 +492,8 @@ public final class TaskPool {
         private boolean stopsItsOwner;
         /** Whether a replacement thread was started. If so, this thread exits when its task returns. */
         private volatile boolean retired;
-        /** Whether the thread is replaced, and its task has blocked. Guarded by the pool's lock. */
-        private boolean blockedOutsidePool;
+        /** The replica whose task has blocked this thread, once it is replaced. Guarded by the pool's lock. */
+        private @Nullable ReplicaHandle blockedOutsidePool;
         /** Whether the thread has ended with an exception. Guarded by the pool's lock. */
         private boolean dead;
         /** The task that ran at the last check, with its start and progress. Guarded by the pool's lock. */
@@ -551,10 +555,11 @@ public final class TaskPool {
         /** Returns whether the thread stays. A spare may have rejoined the pool since it has seen itself retired. */
         private boolean leaveOrBecomeSpare() {
             synchronized (TaskPool.this) {
-                if (blockedOutsidePool) {
-                    blockedOutsidePool = false;
-                    slow.onThreadReturned();
+                // A replacement that nothing has used is not repeated, because a new thread can make a call slow.
+                if (blockedOutsidePool != null && !equals(lastToStart)) {
+                    slow.onThreadReturned(blockedOutsidePool);
                 }
+                blockedOutsidePool = null;
                 if (detached && !stopped && spares.size() < threads) {
                     detached = false;
                     spares.add(this);
@@ -598,8 +603,13 @@ public final class TaskPool {
             synchronized (TaskPool.this) {
                 Runnable work = stopped ? queue.poll() : slow.next(queue::poll, () -> runningReplicas(any -> true));
                 current = work;
-                if (work instanceof GroupWork task && slow.tryReuseThread(task.handle())) {
-                    retire();
+                if (work instanceof GroupWork task
+                        && idle.get() == (isIdle ? 1 : 0)
+                        && slow.tryReuseThread(task.handle())) {
+                    retire(); // the task would probably block the last free thread
+                }
+                if (work != null) {
+                    lastToStart = this;
                 }
                 return work;
             }
