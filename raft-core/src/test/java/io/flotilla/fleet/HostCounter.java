@@ -87,7 +87,7 @@ public final class HostCounter {
         return factory(kind, Machine::new);
     }
 
-    ConcurrentStateMachine<?> newConcurrentMachine() {
+    public ConcurrentStateMachine<?> newConcurrentMachine() {
         return new Machine();
     }
 

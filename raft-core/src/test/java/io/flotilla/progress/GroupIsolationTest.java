@@ -1,15 +1,23 @@
 package io.flotilla.progress;
 
 import static io.flotilla.progress.Deployment.TIMEOUT;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.HostCounter;
+import io.flotilla.request.EngineThreads;
+import io.flotilla.request.TaskThread;
+import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -72,6 +80,33 @@ class GroupIsolationTest {
             }
             hosts.stage.runFor(20_000);
             assertThat(hosts.writes.longestGapMs()).isLessThan(Scenarios.ELECTION_MS);
+        }
+    }
+
+    /** A new thread can be costly, because the state machine builds its thread-locals again. */
+    @ParameterizedTest(name = "{0} apply workers")
+    @ValueSource(ints = {1, 2})
+    void slowGroupKeepsItsThreadOnceNoOtherGroupWaits(int workers) {
+        try (CostlyHosts hosts =
+                new CostlyHosts(Deployment.FAST, EngineConfig.DEFAULT.withWorkers(1, workers), false)) {
+            Set<TaskThread> threads = new HashSet<>();
+            hosts.machines = hostId -> StateMachineFactory.concurrent((group, replica) -> {
+                HostCounter counter = new HostCounter(StateMachineKind.CONCURRENT, 0);
+                counter.beforeBatch = commands -> {
+                    threads.add(requireNonNull(EngineThreads.taskThread()));
+                    hosts.stage.block(hostId, 1_000);
+                };
+                return counter.newConcurrentMachine();
+            });
+            IntStream.rangeClosed(1, 6).forEach(group -> hosts.create(group, "h1"));
+            IntFunction<CompletableFuture<?>> write =
+                    group -> hosts.host(1).propose(group, CostlyHosts.COMMAND, TIMEOUT, Routing.FORWARD);
+            IntStream.rangeClosed(1, 6).mapToObj(write).toList().forEach(hosts::await);
+            threads.clear();
+
+            IntStream.range(0, 20).forEach(call -> hosts.await(write.apply(1)));
+
+            assertThat(threads).hasSizeBetween(1, workers + 1);
         }
     }
 

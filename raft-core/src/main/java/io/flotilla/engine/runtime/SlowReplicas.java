@@ -46,6 +46,9 @@ final class SlowReplicas {
     /** The tasks of forgotten replicas. */
     private final ArrayDeque<GroupWork> released = new ArrayDeque<>(0);
 
+    /** The number of the worker that was last left as the only free one, and has then started a task. */
+    private int lastFreeWorker = -1;
+
     private volatile boolean isEmpty = true;
     /** May stay true after the last task has left. */
     private volatile boolean hasWaiting;
@@ -65,19 +68,25 @@ final class SlowReplicas {
         isEmpty = false;
     }
 
-    void onThreadReturned(ReplicaHandle replica) {
+    /**
+     * Notes that a blocked task has returned on a thread that was replaced meanwhile. The replica's next task may take
+     * its place, but only if other tasks have needed the replacement: a new thread has no thread-locals, and so can
+     * make a call slow again.
+     */
+    void onThreadReturned(int worker, ReplicaHandle replica) {
         Slow state = slow.get(replica);
-        if (state != null) {
+        if (state != null && worker != lastFreeWorker) {
             state.returnedThreads = Math.min(state.returnedThreads + 1, maxThreadsOfOne);
         }
     }
 
     /**
-     * Whether a task of this replica gets an extra thread at once, in place of one that has returned. A slow call is
-     * usually followed by another, which would otherwise hold up the pool until it is found to block.
+     * Notes that a task takes the pool's last free thread, and returns whether to replace that thread at once. A slow
+     * call is usually followed by another, which would otherwise hold up the pool until it is found to block.
      */
-    boolean tryReuseThread(ReplicaHandle replica) {
-        Slow state = slow.get(replica);
+    boolean onLastFreeThread(int worker, Runnable work) {
+        lastFreeWorker = worker;
+        Slow state = work instanceof GroupWork task ? slow.get(task.handle()) : null;
         if (state == null || state.returnedThreads == 0) {
             return false;
         }

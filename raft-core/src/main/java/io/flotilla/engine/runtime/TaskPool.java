@@ -89,9 +89,6 @@ public final class TaskPool {
     /** Detached threads that have returned, and may have costly thread-locals. Guarded by this pool's lock. */
     private final ArrayDeque<ApplyWorker> spares = new ArrayDeque<>(0);
 
-    /** The worker that has last started a task while a replica was slow. Guarded by this pool's lock. */
-    private @Nullable ApplyWorker lastToStart;
-
     private int started;
     private boolean hasThreads;
     private volatile boolean stopped;
@@ -555,11 +552,10 @@ public final class TaskPool {
         /** Returns whether the thread stays. A spare may have rejoined the pool since it has seen itself retired. */
         private boolean leaveOrBecomeSpare() {
             synchronized (TaskPool.this) {
-                // A replacement that nothing has used is not repeated, because a new thread can make a call slow.
-                if (blockedOutsidePool != null && !equals(lastToStart)) {
-                    slow.onThreadReturned(blockedOutsidePool);
+                if (blockedOutsidePool != null) {
+                    slow.onThreadReturned(number, blockedOutsidePool);
+                    blockedOutsidePool = null;
                 }
-                blockedOutsidePool = null;
                 if (detached && !stopped && spares.size() < threads) {
                     detached = false;
                     spares.add(this);
@@ -603,13 +599,8 @@ public final class TaskPool {
             synchronized (TaskPool.this) {
                 Runnable work = stopped ? queue.poll() : slow.next(queue::poll, () -> runningReplicas(any -> true));
                 current = work;
-                if (work instanceof GroupWork task
-                        && idle.get() == (isIdle ? 1 : 0)
-                        && slow.tryReuseThread(task.handle())) {
-                    retire(); // the task would probably block the last free thread
-                }
-                if (work != null) {
-                    lastToStart = this;
+                if (work != null && idle.get() == (isIdle ? 1 : 0) && slow.onLastFreeThread(number, work)) {
+                    retire();
                 }
                 return work;
             }
