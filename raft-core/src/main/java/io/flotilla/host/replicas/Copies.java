@@ -62,7 +62,8 @@ public record Copies(
     private int count(long groupId, Membership membership, MemberRole role) {
         KnownStores stores = peers.initialStores().applyTo(peers.stores(), groupId);
         return (int) membership.members().values().stream()
-                .filter(member -> member.role() == role && !stores.isLost(member))
+                .filter(member -> member.role() == role)
+                .filter(member -> !stores.isLost(member) || !peers.knowsStoreOf(groupId, membership, member))
                 .count();
     }
 
