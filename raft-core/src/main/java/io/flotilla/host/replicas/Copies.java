@@ -44,9 +44,17 @@ public record Copies(
         return config != null && (config.manages(groupId) || groupId == Placement.METADATA_GROUP);
     }
 
-    /** Whether the member's host has come back with another log store. */
-    public boolean isLost(long groupId, Member member) {
-        return peers.initialStores().applyTo(peers.stores(), groupId).isLost(member);
+    /**
+     * Whether the member's host has come back with another log store. A host that has joined the group later may not
+     * know the store of an initial member, and then waits until the leader removes that member.
+     */
+    public boolean isLost(long groupId, Membership membership, Member member) {
+        return isLost(groupId, membership, member, peers.initialStores().applyTo(peers.stores(), groupId));
+    }
+
+    private boolean isLost(long groupId, Membership membership, Member member, KnownStores stores) {
+        return stores.isLost(member)
+                && (member.target() == MemberRole.LEAVING || peers.knowsStoreOf(groupId, membership, member));
     }
 
     /** How many more voters a group that {@link #isPlaced} should have; otherwise 0. Lost ones do not count. */
@@ -62,8 +70,7 @@ public record Copies(
     private int count(long groupId, Membership membership, MemberRole role) {
         KnownStores stores = peers.initialStores().applyTo(peers.stores(), groupId);
         return (int) membership.members().values().stream()
-                .filter(member -> member.role() == role)
-                .filter(member -> !stores.isLost(member) || !peers.knowsStoreOf(groupId, membership, member))
+                .filter(member -> member.role() == role && !isLost(groupId, membership, member, stores))
                 .count();
     }
 

@@ -229,6 +229,29 @@ class ReadinessTest {
         assertThat(fleet.host(3).health()).matches(found -> Problems.names(found, ProblemKind.TOO_FEW_COPIES, 1));
     }
 
+    /** The change that replaces an initial member records every store except the lost one. */
+    @Test
+    void lostInitialMemberIsNoCopyWhileItIsReplaced() {
+        fleet.create(1, 3);
+        Map<String, PlacementConfig.Host> hosts = new TreeMap<>();
+        for (String hostId : HOSTS) {
+            fleet.stage.host(hostId).placement().bootstrap(HOSTS);
+            hosts.put(hostId, new PlacementConfig.Host("", "", false));
+        }
+        fleet.await(fleet.host(1).placement().update(PlacementConfig.of(1, 1, 3, hosts), TIMEOUT));
+        fleet.write(1);
+        fleet.crash(3);
+        fleet.stage.wipe("h3");
+        fleet.disks.remove("h3/1");
+        fleet.failingToOpen.add("h3");
+        fleet.start(3);
+
+        fleet.until(() -> fleet.host(1).info(1).membership().isChanging());
+
+        assertThat(fleet.host(1).health()).matches(found -> Problems.names(found, ProblemKind.TOO_FEW_COPIES, 1));
+        assertThat(isReady(3)).isFalse();
+    }
+
     @Test
     void witnessIsNoCopy() {
         enablePlacement(0);

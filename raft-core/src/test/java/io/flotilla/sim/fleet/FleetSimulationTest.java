@@ -27,6 +27,7 @@ class FleetSimulationTest {
 
     /** In this run, a host joins a group with an initial member whose host was wiped before the group existed. */
     @Test
+    @Tag("release")
     void laterMemberTakesNoInitialMemberForLost() {
         try (Quiet quiet = new Quiet()) {
             assertThat(run(new FleetSimulation(1_799_477_825_398L)).events()).isPositive();
