@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * otherwise stop the next host. Only the peers know of the loss, so each is asked until it waits for no replica.
  *
  * <p>A group that merely lacks a voter counts only during the wait, because placement may just have removed the lost
- * one. Once the wait has ended, only a running replica that lists a lost voter begins another. Thread safe.
+ * one. Once the wait has ended, only a lost voter begins another, which a running replica or the leader must list.
+ * Thread safe.
  */
 final class LostReplicas {
     private static final int LEADERS_PER_POLL = 64;
@@ -42,8 +43,10 @@ final class LostReplicas {
 
     /** By peer: its last answer. */
     private final Map<String, Reply> replies = new ConcurrentSkipListMap<>();
-    /** The groups whose leader waits for nothing, whatever a peer's unstarted replica says. */
+    /** The groups whose leader waits for nothing, whatever a peer suspects. */
     private final Set<Long> settled = new ConcurrentSkipListSet<>();
+    /** The groups whose leader has confirmed what a peer suspects. */
+    private final Set<Long> confirmed = new ConcurrentSkipListSet<>();
 
     private final Set<String> asking = new ConcurrentSkipListSet<>();
     private CompletableFuture<?> askingLeaders = CompletableFuture.completedFuture(null);
@@ -113,11 +116,13 @@ final class LostReplicas {
 
     private long waitingGroups(Answer answer) {
         return answer.lost()
-                + (ended ? 0 : answer.incomplete() + unsettled(answer).count());
+                + (ended
+                        ? unsettled(answer).filter(confirmed::contains).count()
+                        : answer.incomplete() + unsettled(answer).count());
     }
 
     private Stream<Long> unsettled(Answer answer) {
-        return answer.unstarted().stream().filter(groupId -> !settled.contains(groupId));
+        return answer.uncertain().stream().filter(groupId -> !settled.contains(groupId));
     }
 
     /**
@@ -188,7 +193,7 @@ final class LostReplicas {
                         .whenComplete((nothing, failure) -> asking.remove(peer));
             }
         }
-        if (!ended && askingLeaders.isDone()) {
+        if (askingLeaders.isDone()) {
             askLeaders(open);
         }
         boolean waits = problem() != null;
@@ -218,11 +223,8 @@ final class LostReplicas {
                 .flatMap(reply -> unsettled(reply.answer))
                 .distinct()
                 .limit(LEADERS_PER_POLL)
-                .map(groupId -> awaited.askLeader(groupId).thenAccept(waits -> {
-                    if (!waits) {
-                        settled.add(groupId);
-                    }
-                }))
+                .map(groupId -> awaited.askLeader(groupId, ended)
+                        .thenAccept(waits -> (waits ? confirmed : settled).add(groupId)))
                 .toList());
     }
 

@@ -44,17 +44,17 @@ public record Copies(
         return config != null && (config.manages(groupId) || groupId == Placement.METADATA_GROUP);
     }
 
-    /**
-     * Whether the member's host has come back with another log store. A host that has joined the group later may not
-     * know the store of an initial member, and then waits until the leader removes that member.
-     */
-    public boolean isLost(long groupId, Membership membership, Member member) {
-        return isLost(groupId, membership, member, peers.initialStores().applyTo(peers.stores(), groupId));
+    /** Whether the member's host has come back with another log store than the one that this host expects. */
+    public boolean seemsLost(long groupId, Member member) {
+        return peers.initialStores().applyTo(peers.stores(), groupId).isLost(member);
     }
 
-    private boolean isLost(long groupId, Membership membership, Member member, KnownStores stores) {
-        return stores.isLost(member)
-                && (member.target() == MemberRole.LEAVING || peers.knowsStoreOf(groupId, membership, member));
+    /**
+     * Whether a member that {@link #seemsLost} is known to be lost. A host that has joined the group later may not know
+     * the store of an initial member.
+     */
+    public boolean isLossCertain(long groupId, Membership membership, Member member) {
+        return member.target() == MemberRole.LEAVING || peers.knowsStoreOf(groupId, membership, member);
     }
 
     /** How many more voters a group that {@link #isPlaced} should have; otherwise 0. Lost ones do not count. */
@@ -70,7 +70,8 @@ public record Copies(
     private int count(long groupId, Membership membership, MemberRole role) {
         KnownStores stores = peers.initialStores().applyTo(peers.stores(), groupId);
         return (int) membership.members().values().stream()
-                .filter(member -> member.role() == role && !isLost(groupId, membership, member, stores))
+                .filter(member -> member.role() == role)
+                .filter(member -> !stores.isLost(member) || !isLossCertain(groupId, membership, member))
                 .count();
     }
 
