@@ -120,7 +120,7 @@ final class DeletedReplicas {
                 wait.pauseNs = Math.min(2 * wait.pauseNs, MAX_PAUSE_NS);
                 wait.askAtNs = nowNs + wait.pauseNs;
                 // A group is also unknown while its other members are down or starting.
-                var unused = awaited.askLeader(groupId, false)
+                var unused = awaited.askLeader(groupId)
                         .exceptionallyCompose(
                                 cause -> Futures.toFlotillaException(cause) instanceof FlotillaException.UnknownGroup
                                         ? awaited.mayExistElsewhere(groupId)

@@ -26,8 +26,7 @@ import org.jspecify.annotations.Nullable;
  * otherwise stop the next host. Only the peers know of the loss, so each is asked until it waits for no replica.
  *
  * <p>A group that merely lacks a voter counts only during the wait, because placement may just have removed the lost
- * one. Once the wait has ended, only a lost voter begins another, which a running replica or the leader must list.
- * Thread safe.
+ * one. Once the wait has ended, only a running replica that lists a lost voter begins another. Thread safe.
  */
 final class LostReplicas {
     private static final int LEADERS_PER_POLL = 64;
@@ -43,10 +42,8 @@ final class LostReplicas {
 
     /** By peer: its last answer. */
     private final Map<String, Reply> replies = new ConcurrentSkipListMap<>();
-    /** The groups whose leader waits for nothing, whatever a peer suspects. */
+    /** The groups whose leader waits for nothing, whatever a peer's unstarted replica says. */
     private final Set<Long> settled = new ConcurrentSkipListSet<>();
-    /** The groups whose leader has confirmed what a peer suspects. */
-    private final Set<Long> confirmed = new ConcurrentSkipListSet<>();
 
     private final Set<String> asking = new ConcurrentSkipListSet<>();
     private CompletableFuture<?> askingLeaders = CompletableFuture.completedFuture(null);
@@ -116,13 +113,11 @@ final class LostReplicas {
 
     private long waitingGroups(Answer answer) {
         return answer.lost()
-                + (ended
-                        ? unsettled(answer).filter(confirmed::contains).count()
-                        : answer.incomplete() + unsettled(answer).count());
+                + (ended ? 0 : answer.incomplete() + unsettled(answer).count());
     }
 
     private Stream<Long> unsettled(Answer answer) {
-        return answer.uncertain().stream().filter(groupId -> !settled.contains(groupId));
+        return answer.unstarted().stream().filter(groupId -> !settled.contains(groupId));
     }
 
     /**
@@ -193,7 +188,7 @@ final class LostReplicas {
                         .whenComplete((nothing, failure) -> asking.remove(peer));
             }
         }
-        if (askingLeaders.isDone()) {
+        if (!ended && askingLeaders.isDone()) {
             askLeaders(open);
         }
         boolean waits = problem() != null;
@@ -223,8 +218,11 @@ final class LostReplicas {
                 .flatMap(reply -> unsettled(reply.answer))
                 .distinct()
                 .limit(LEADERS_PER_POLL)
-                .map(groupId -> awaited.askLeader(groupId, ended)
-                        .thenAccept(waits -> (waits ? confirmed : settled).add(groupId)))
+                .map(groupId -> awaited.askLeader(groupId).thenAccept(waits -> {
+                    if (!waits) {
+                        settled.add(groupId);
+                    }
+                }))
                 .toList());
     }
 

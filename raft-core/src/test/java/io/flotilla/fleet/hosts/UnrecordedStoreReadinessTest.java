@@ -56,13 +56,16 @@ class UnrecordedStoreReadinessTest {
         fleet.start(3);
         if (peersReturnLater) {
             fleet.stage.runFor(8_000);
-            fleet.start(4);
-            fleet.start(5);
+            fleet.start(4); // the group still has no quorum
         }
         fleet.stage.runFor(10_000);
 
         assertThat(fleet.host(3).health().ready()).isFalse();
         assertThat(fleet.host(3).health().problemsOf(ProblemKind.REPLICAS_LOST)).isNotEmpty();
+        if (peersReturnLater) {
+            fleet.start(5);
+            fleet.stage.runFor(5_000);
+        }
         fleet.await(fleet.host(4).addMember(1, "h3", "", TIMEOUT));
         fleet.until(() -> fleet.host(3).health().ready());
     }
