@@ -2,6 +2,7 @@ package io.flotilla.host.replicas;
 
 import io.flotilla.Problem;
 import io.flotilla.ProblemKind;
+import io.flotilla.ReplicaRole;
 import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
@@ -70,8 +71,7 @@ public record Copies(
     private int count(long groupId, Membership membership, MemberRole role) {
         KnownStores stores = peers.initialStores().applyTo(peers.stores(), groupId);
         return (int) membership.members().values().stream()
-                .filter(member -> member.role() == role)
-                .filter(member -> !stores.isLost(member) || !isLossCertain(groupId, membership, member))
+                .filter(member -> member.role() == role && !stores.isLost(member))
                 .count();
     }
 
@@ -88,7 +88,13 @@ public record Copies(
         for (ReplicaHandle handle : replicas.all()) {
             boolean failed = handle.status().hasFailed();
             if (handle.committedMembership() != null && !handle.isRemoved()) {
-                add(groups, config, handle.key(), handle.membership(), !failed && !handle.isDamaged());
+                add(
+                        groups,
+                        config,
+                        handle.key(),
+                        handle.membership(),
+                        !failed && !handle.isDamaged(),
+                        handle.status().role() == ReplicaRole.FOLLOWER);
             } else if (failed) {
                 addFailed(groups, config, handle.config().groupId());
             }
@@ -101,7 +107,7 @@ public record Copies(
         ReplicaCatalog.Entry entry = lifecycle.slots.recorded(groupId);
         if (entry != null) {
             List<Membership> stored = CurrentMembers.ofStopped(entry);
-            add(groups, config, entry.key(), stored.get(stored.size() - 1), false);
+            add(groups, config, entry.key(), stored.get(stored.size() - 1), false, false);
         }
     }
 
@@ -110,11 +116,19 @@ public record Copies(
             PlacementConfig config,
             ReplicaKey own,
             Membership membership,
-            boolean isSound) {
+            boolean isSound,
+            boolean follows) {
         long groupId = own.groupId();
         if (config.manages(groupId) && membership.voters().containsKey(own.replicaId())) {
             int copies = count(groupId, membership, MemberRole.VOTER) - (isSound ? 0 : 1);
             int wanted = config.replicasOf(groupId);
+            if (follows && copies < wanted) {
+                // A follower hears from no other follower, so it leaves a loss that it only suspects to the leader.
+                copies += (int) membership.members().values().stream()
+                        .filter(member -> member.role() == MemberRole.VOTER && seemsLost(groupId, member))
+                        .filter(member -> !isLossCertain(groupId, membership, member))
+                        .count();
+            }
             if (copies < wanted) {
                 groups.put(groupId, new Shortage(copies, wanted));
             }
