@@ -94,7 +94,8 @@ public record Copies(
                         handle.key(),
                         handle.membership(),
                         !failed && !handle.isDamaged(),
-                        handle.status().role() == ReplicaRole.FOLLOWER);
+                        handle.status().role() == ReplicaRole.FOLLOWER
+                                && handle.leader().isKnown());
             } else if (failed) {
                 addFailed(groups, config, handle.config().groupId());
             }
