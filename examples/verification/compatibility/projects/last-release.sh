@@ -9,12 +9,12 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 root=$(git -C "$here" rev-parse --show-toplevel)
 release=$("$root/.ci/selected-tests" --last-release)
 
-examples=(hello counters orders ledger jobs documents)
+examples=(hello counters orders ledger tenants documents verification/integration)
 # The tests that run the tutorials, or that the manual shows. The others test the library, and may use its internals.
 tests=(HelloTest EmbeddingPageTest CounterSimulationTest CountersTest TutorialTest RoutesTest LedgerTest
-  JobQueueTest JobsSimulationTest ManualTest)
+  NotesDatabaseTest TenantSimulationTest ManualTest)
 # These only compile.
-compiled=(OrdersTest ExpiryTest DocumentsTest Calling ThreeHosts ManualBlocks FileTotal RealHosts)
+compiled=(OrdersTest ExpiryTest DocumentsTest Calling Greetings ThreeHosts ManualBlocks FileTotal RealHosts)
 
 version() { sed -n 's|^  <version>\(.*\)</version>|\1|p'; }
 
@@ -37,7 +37,7 @@ find raft-* statemachine -path '*/src/test/*.java' -delete
 
 modules=$(IFS=, && echo "${examples[*]/#/examples/}")
 mvn -B verify -T1 -Pquick -pl "$modules" -am "-Dtest=$(IFS=, && echo "${tests[*]}")"
-for name in hello ledger jobs documents; do
+for name in hello ledger tenants documents; do
   echo "== examples/$name.sh of $release"
   touch "examples/$name/target/.built"
   "examples/$name.sh"

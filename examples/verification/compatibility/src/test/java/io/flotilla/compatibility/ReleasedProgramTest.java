@@ -26,9 +26,10 @@ class ReleasedProgramTest {
         this.directory = directory;
     }
 
-    /** The program of 0.11 has also written the data of 0.12. Those archives omit the ballast files. */
+    /** The program of 0.11 has also written the data of 0.12 and 0.13. Those archives omit the ballast files. */
     @ParameterizedTest
     @CsvSource({
+        "0abd0ebb, 24791eb7",
         "b036e4cc, 24791eb7",
         "564c5f91, 24791eb7",
         "24791eb7, 24791eb7",

@@ -58,7 +58,8 @@ class ReleasedTaggedDataTest {
                 "d68df7ef",
                 "24791eb7",
                 "564c5f91",
-                "b036e4cc"
+                "b036e4cc",
+                "0abd0ebb"
             })
     void everyNodeHasEveryValueRevisionAndTtl(String release) throws Exception {
         JsonObject saved = unpack(release);
@@ -87,7 +88,8 @@ class ReleasedTaggedDataTest {
         "d68df7ef, false",
         "24791eb7, false",
         "564c5f91, false",
-        "b036e4cc, false"
+        "b036e4cc, false",
+        "0abd0ebb, false"
     })
     void backupIsRestoredWithEveryValueRevisionAndTtl(String release, boolean regroups) throws Exception {
         JsonObject expected = unpack(release).getAsJsonObject("backup");
