@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.flotilla</groupId>
   <artifactId>flotilla-parent</artifactId>
-  <version>0.13.0</version>
+  <version>0.14.0</version>
   <packaging>pom</packaging>
   <name>Flotilla</name>
   <description>A multi-group Raft engine for the JVM</description>
@@ -38,6 +38,7 @@
     <agrona1.version>1.23.1</agrona1.version>
     <agrona2.version>2.7.2</agrona2.version>
     <agrona.version>${agrona2.version}</agrona.version>
+    <jctools.version>4.0.7</jctools.version>
     <slf4j.version>2.0.20</slf4j.version>
     <netty.version>4.2.22.Final</netty.version>
     <bouncycastle.version>1.87</bouncycastle.version>
@@ -120,7 +121,9 @@
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-server</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-cli</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-shards</artifactId><version>${project.version}</version></dependency>
-      <!-- Agrona: buffers, queues, agents, primitive collections. -->
+      <!-- JCTools: bounded lock-free queues. Only those of its package "atomic" work without sun.misc.Unsafe. -->
+      <dependency><groupId>org.jctools</groupId><artifactId>jctools-core</artifactId><version>${jctools.version}</version></dependency>
+      <!-- Agrona: buffer interfaces, agents, primitive collections. Its own buffers and queues need a JVM flag. -->
       <dependency><groupId>org.agrona</groupId><artifactId>agrona</artifactId><version>${agrona.version}</version></dependency>
       <!-- lz4-java: the maintained LZ4 library. Only its bounds-checked pure Java code is loaded. -->
       <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>1.17.1</version></dependency>

@@ -7,7 +7,7 @@
   <version>1.0</version>
 
   <properties>
-    <flotilla.version>0.13.0</flotilla.version>
+    <flotilla.version>0.14.0</flotilla.version>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>

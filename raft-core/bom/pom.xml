@@ -6,7 +6,7 @@
   <!-- Without a parent: importing it brings the versions of Flotilla's artifacts and nothing else. -->
   <groupId>io.flotilla</groupId>
   <artifactId>flotilla-bom</artifactId>
-  <version>0.13.0</version>
+  <version>0.14.0</version>
   <packaging>pom</packaging>
   <name>Flotilla: bill of materials</name>
 

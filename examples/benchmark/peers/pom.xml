@@ -4,7 +4,7 @@
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
   <parent>
-    <groupId>io.flotilla</groupId><artifactId>flotilla-examples</artifactId><version>0.13.0</version><relativePath>../../pom.xml</relativePath>
+    <groupId>io.flotilla</groupId><artifactId>flotilla-examples</artifactId><version>0.14.0</version><relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>flotilla-example-benchmark-peers</artifactId>
   <name>Flotilla example: other systems for the benchmark</name>

@@ -6,7 +6,7 @@ COPY target/dependency /opt/orders/dependency
 COPY target/classes /opt/orders/classes
 COPY deploy/dns.security /opt/orders/dns.security
 # The tool, for the commands that work on a stopped server's volume.
-COPY flotilla-0.13.0 /opt/flotilla
+COPY flotilla-0.14.0 /opt/flotilla
 RUN mkdir /data && chown 10001:10001 /data
 ENV PATH=/opt/flotilla/bin:$PATH
 # By default glibc keeps freed memory in up to eight arenas for each core, beyond every limit that is set.

@@ -8,7 +8,7 @@
  *
  * <pre>{@code
  * <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-core</artifactId>
- *   <version>0.13.0</version><type>test-jar</type><scope>test</scope></dependency>
+ *   <version>0.14.0</version><type>test-jar</type><scope>test</scope></dependency>
  * <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId>
  *   <version>1.6.10</version><scope>test</scope></dependency>
  * }</pre>
