@@ -74,8 +74,7 @@ public final class ClusterClient implements GroupCaller, AutoCloseable {
      * Opens a client without waiting for a server. While all servers refuse it, its calls fail at once with the errors
      * of {@link #connect(ClientConfig)}.
      *
-     * @throws FlotillaException.InvalidRequest if a certificate is unusable, the transport refuses a seed, or a
-     *     required JVM flag is missing
+     * @throws FlotillaException.InvalidRequest if a certificate is unusable, or the transport refuses a seed
      */
     public static ClusterClient open(ClientConfig config) {
         return new ClusterClient(ClientAssembly.open(config));

@@ -46,6 +46,8 @@ import org.junit.jupiter.api.TestFactory;
 final class ArchitectureTest {
     private static final String BASE = "io.flotilla";
     private static final String STATE_MACHINES = "io.flotilla.statemachine..";
+    /** A leaf that every package may use. */
+    private static final String BUFFERS = "io.flotilla.buffer";
     /** Not a package: the records, enums, interfaces and exceptions in {@code io.flotilla} and its {@code internal}. */
     private static final String WORDS = "words";
 
@@ -237,8 +239,8 @@ final class ArchitectureTest {
                                 "java.util.logging..",
                                 "java.util.random..",
                                 "org.slf4j..",
-                                "org.agrona.concurrent..")
-                        .and(not(simpleName("UnsafeBuffer")))
+                                "org.agrona.concurrent..",
+                                "org.jctools..")
                         .or(namedAny(
                                 "java.lang.Thread",
                                 "java.lang.ThreadLocal",
@@ -368,7 +370,7 @@ final class ArchitectureTest {
 
     private static DescribedPredicate<JavaClass> allowedFor(String name) {
         DescribedPredicate<JavaClass> allowed =
-                not(resideInAPackage("io.flotilla..")).or(resideInAPackage(BASE + "." + name + ".."));
+                not(resideInAPackage("io.flotilla..")).or(resideInAnyPackage(BASE + "." + name + "..", BUFFERS));
         for (String other : MAY_SEE.getOrDefault(name, List.of())) {
             if (other.equals(WORDS)) {
                 allowed = allowed.or(isWord());

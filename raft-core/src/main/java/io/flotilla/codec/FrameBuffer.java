@@ -1,5 +1,6 @@
 package io.flotilla.codec;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.config.Limits;
 import io.flotilla.model.internal.StorePoint;
 import io.flotilla.spi.FrameParts;
@@ -7,7 +8,6 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * A frame being built: an owned buffer, interleaved with references to the callers' ("foreign") byte ranges.
@@ -26,7 +26,7 @@ final class FrameBuffer {
     private static final int GROWTH = 4;
     private static final int INITIAL_FOREIGN = 16;
 
-    private final UnsafeBuffer own = new UnsafeBuffer(new byte[INITIAL_BYTES]);
+    private final ByteView own = new ByteView(new byte[INITIAL_BYTES]);
     private final CRC32C crc = new CRC32C();
     private FrameType type = FrameType.CONTROL;
     private int position;
@@ -62,7 +62,7 @@ final class FrameBuffer {
     }
 
     /** The owned buffer, without the referenced ranges; valid until the next {@link #reserve}. */
-    UnsafeBuffer ownedBuffer() {
+    ByteView ownedBuffer() {
         return own;
     }
 

@@ -1,5 +1,6 @@
 package io.flotilla.codec;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.config.Limits;
 import io.flotilla.model.Compression;
 import io.flotilla.model.GroupFeatures;
@@ -14,7 +15,6 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * A membership as bytes: the payload of {@link io.flotilla.model.internal.EntryKind#MEMBERSHIP} entries. One membership
@@ -90,7 +90,7 @@ public final class MembershipCodec {
      * @throws CorruptRecordException if the bytes are invalid
      */
     public static Membership decode(byte[] bytes) {
-        return decode(new UnsafeBuffer(bytes), 0, bytes.length);
+        return decode(new ByteView(bytes), 0, bytes.length);
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.flotilla.codec;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.model.internal.Message;
 import io.flotilla.model.internal.Message.Heartbeat;
 import io.flotilla.model.internal.Message.HeartbeatResponse;
@@ -18,7 +19,6 @@ import io.flotilla.model.internal.Message.SnapshotOffer;
 import io.flotilla.model.internal.Message.VoteResponse;
 import io.flotilla.model.internal.MessageKind;
 import java.nio.ByteOrder;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * The field offsets of each message. The lengths are in {@link MessageKind}.
@@ -80,7 +80,7 @@ final class MessageLayout {
     }
 
     /** Writes a message, except for the blocks of a Replicate. */
-    static void put(UnsafeBuffer target, int offset, MessageKind kind, Message message) {
+    static void put(ByteView target, int offset, MessageKind kind, Message message) {
         target.putLong(offset + GROUP_ID, message.groupId(), LE);
         target.putLong(offset + GROUP_UID, message.groupUid(), LE);
         target.putLong(offset + FROM, message.from(), LE);
@@ -140,12 +140,12 @@ final class MessageLayout {
         }
     }
 
-    private static void putLongs(UnsafeBuffer target, int offset, long first, long second) {
+    private static void putLongs(ByteView target, int offset, long first, long second) {
         target.putLong(offset, first, LE);
         target.putLong(offset + Long.BYTES, second, LE);
     }
 
-    private static void putBoolean(UnsafeBuffer target, int offset, boolean value) {
+    private static void putBoolean(ByteView target, int offset, boolean value) {
         target.putByte(offset, (byte) (value ? 1 : 0));
     }
 }

@@ -1,5 +1,6 @@
 package io.flotilla.codec;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.model.internal.StorePoint;
 import io.flotilla.spi.BadFrameException;
 import java.nio.ByteBuffer;
@@ -7,12 +8,11 @@ import java.nio.ByteOrder;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /** Reads fields one after another and never beyond the end. Reused; owned by one thread. */
 final class PayloadReader {
     private static final ByteOrder LE = ByteOrder.LITTLE_ENDIAN;
-    private static final UnsafeBuffer NOTHING = new UnsafeBuffer(new byte[0]);
+    private static final ByteView NOTHING = new ByteView(new byte[0]);
 
     private DirectBuffer buffer = NOTHING;
     private int position;

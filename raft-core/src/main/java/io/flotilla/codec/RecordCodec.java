@@ -1,6 +1,7 @@
 package io.flotilla.codec;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.buffer.ByteView;
 import io.flotilla.codec.StoredRecord.AddressRecord;
 import io.flotilla.codec.StoredRecord.ClockRecord;
 import io.flotilla.codec.StoredRecord.GroupRecord;
@@ -24,7 +25,6 @@ import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * Encodes and decodes metadata records.
@@ -104,7 +104,7 @@ public final class RecordCodec {
         int type = put(body, value);
         byte[] bytes = new byte[body.position() - start];
         body.ownedBuffer().getBytes(start, bytes);
-        UnsafeBuffer target = new UnsafeBuffer(bytes);
+        ByteView target = new ByteView(bytes);
         target.putByte(0, (byte) VERSION);
         target.putByte(TYPE_OFFSET, (byte) type);
         target.putShort(RESERVED_OFFSET, (short) 0, LE);
@@ -396,7 +396,7 @@ public final class RecordCodec {
         }
     }
 
-    private static MembershipsRecord readMemberships(PayloadReader body, UnsafeBuffer buffer) throws BadFrameException {
+    private static MembershipsRecord readMemberships(PayloadReader body, ByteView buffer) throws BadFrameException {
         long groupId = body.readLong();
         long groupUid = body.readLong();
         List<MembershipEntry> entries = new ArrayList<>();
@@ -435,7 +435,7 @@ public final class RecordCodec {
     }
 
     private static StoredRecord read(byte[] bytes) throws BadFrameException {
-        UnsafeBuffer buffer = new UnsafeBuffer(bytes);
+        ByteView buffer = new ByteView(bytes);
         PayloadReader body = new PayloadReader();
         body.wrap(buffer, 0, bytes.length);
         int version = body.readByte();
@@ -453,7 +453,7 @@ public final class RecordCodec {
         return read(type, buffer, body);
     }
 
-    private static StoredRecord read(int type, UnsafeBuffer buffer, PayloadReader body) throws BadFrameException {
+    private static StoredRecord read(int type, ByteView buffer, PayloadReader body) throws BadFrameException {
         return switch (type) {
             case HOST -> {
                 HostRecord host = new HostRecord(body.readShort(), readName(body), readName(body), body.readLong());

@@ -1,9 +1,9 @@
 package io.flotilla.codec;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.spi.BadFrameException;
 import java.nio.ByteOrder;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * Walks the records of a frame's payload.
@@ -21,7 +21,7 @@ final class RecordWalker {
 
     private static final ByteOrder LE = ByteOrder.LITTLE_ENDIAN;
 
-    private DirectBuffer buffer = new UnsafeBuffer(new byte[0]);
+    private DirectBuffer buffer = new ByteView(new byte[0]);
     private int next;
     private int end;
     private int bodyOffset;
@@ -40,7 +40,7 @@ final class RecordWalker {
     }
 
     /** Writes a record's header. */
-    static void putHeader(UnsafeBuffer target, int offset, int length, int kind) {
+    static void putHeader(ByteView target, int offset, int length, int kind) {
         target.putInt(offset, length, LE);
         target.putInt(offset + KIND_OFFSET, kind, LE);
     }

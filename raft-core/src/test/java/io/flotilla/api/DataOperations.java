@@ -16,10 +16,10 @@ import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
+import io.flotilla.buffer.ByteView;
 import io.flotilla.config.Limits;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /** Proposals and reads. */
 final class DataOperations {
@@ -57,7 +57,7 @@ final class DataOperations {
         Routing routing = step.pick(List.of(Routing.values()));
         int id = step.cluster.nextCommandId();
         int offset = 3;
-        UnsafeBuffer buffer = new UnsafeBuffer(new byte[offset + HEADER_BYTES]);
+        ByteView buffer = new ByteView(new byte[offset + HEADER_BYTES]);
         buffer.putBytes(offset, ListMachines.command(id, HEADER_BYTES, 0));
         CompletableFuture<ProposalResult> call = step.on(host, "propose " + id + " " + routing)
                 .propose(step.group.id, buffer, offset, HEADER_BYTES, TIMEOUT, routing);

@@ -12,6 +12,7 @@ import io.flotilla.FlotillaException.PayloadTooBig;
 import io.flotilla.FlotillaException.UnknownGroup;
 import io.flotilla.NodeHost;
 import io.flotilla.Routing;
+import io.flotilla.buffer.ByteView;
 import io.flotilla.config.Limits;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.statemachine.StateMachineFactory;
@@ -21,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** Caller mistakes. Each must get a typed error and leave the model unchanged. */
@@ -124,7 +124,7 @@ final class InvalidOperations {
         cluster.assertRefused(
                 UnknownGroup.class,
                 () -> host.propose(
-                        group, new UnsafeBuffer(new byte[HEADER_BYTES]), 0, HEADER_BYTES, TIMEOUT, Routing.LOCAL_ONLY));
+                        group, new ByteView(new byte[HEADER_BYTES]), 0, HEADER_BYTES, TIMEOUT, Routing.LOCAL_ONLY));
         cluster.assertRefused(UnknownGroup.class, () -> host.ready(group, TIMEOUT));
         cluster.assertRefused(UnknownGroup.class, () -> host.snapshot(group, TIMEOUT));
         cluster.assertRefused(

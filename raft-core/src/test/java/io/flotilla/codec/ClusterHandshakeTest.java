@@ -3,10 +3,10 @@ package io.flotilla.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.ClusterId;
+import io.flotilla.buffer.ByteView;
 import io.flotilla.model.internal.StorePoint;
 import io.flotilla.spi.BadFrameException;
 import java.nio.charset.StandardCharsets;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -22,8 +22,7 @@ class ClusterHandshakeTest {
                         + Short.BYTES
                         + id.length())
                 .endsWith(id.getBytes(StandardCharsets.UTF_8));
-        assertThat(HandshakeCodec.decode(new UnsafeBuffer(frame), 0, frame.length)
-                        .cluster())
+        assertThat(HandshakeCodec.decode(new ByteView(frame), 0, frame.length).cluster())
                 .hasToString(id);
     }
 
@@ -34,8 +33,7 @@ class ClusterHandshakeTest {
         assertThat(frame)
                 .hasSize(HandshakeCodec.encode(withFlags(0)).length + 1)
                 .endsWith((byte) flags);
-        assertThat(HandshakeCodec.decode(new UnsafeBuffer(frame), 0, frame.length))
-                .isEqualTo(withFlags(flags));
+        assertThat(HandshakeCodec.decode(new ByteView(frame), 0, frame.length)).isEqualTo(withFlags(flags));
     }
 
     private static Handshake withFlags(int flags) {

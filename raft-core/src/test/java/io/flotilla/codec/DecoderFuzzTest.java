@@ -3,6 +3,7 @@ package io.flotilla.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
+import io.flotilla.buffer.ByteView;
 import io.flotilla.model.Membership;
 import io.flotilla.model.internal.Message;
 import io.flotilla.model.internal.MessageKind;
@@ -19,7 +20,6 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.zip.CRC32C;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
 
 /**
@@ -37,18 +37,18 @@ class DecoderFuzzTest {
 
     @FuzzTest
     void frame(byte[] bytes) throws Exception {
-        UnsafeBuffer buffer = new UnsafeBuffer(bytes);
+        ByteView buffer = new ByteView(bytes);
         badAtWorst(bytes, () -> FrameCodec.checkFrame(buffer, 0, bytes.length, new FrameChecksum()));
     }
 
     @FuzzTest
     void handshake(byte[] bytes) throws Exception {
         byte[] frame = frameOf(FrameType.HANDSHAKE, bytes);
-        UnsafeBuffer buffer = new UnsafeBuffer(frame);
+        ByteView buffer = new ByteView(frame);
         badAtWorst(frame, () -> {
             Handshake read = HandshakeCodec.decode(buffer, 0, frame.length);
             byte[] again = HandshakeCodec.encode(read);
-            assertThat(HandshakeCodec.decode(new UnsafeBuffer(again), 0, again.length))
+            assertThat(HandshakeCodec.decode(new ByteView(again), 0, again.length))
                     .isEqualTo(read);
         });
         badAtWorst(frame, () -> HandshakeCodec.decodeRefusal(buffer, 0, frame.length));
@@ -59,7 +59,7 @@ class DecoderFuzzTest {
         DecoderFuzzTest.<Message>sameAgain(
                 FrameType.MESSAGES,
                 bytes,
-                (from, sink) -> new MessageDecoder().decode(new UnsafeBuffer(from), 0, from.length, sink::accept),
+                (from, sink) -> new MessageDecoder().decode(new ByteView(from), 0, from.length, sink::accept),
                 FrameWriter::add,
                 kind -> MessageKind.of(kind) != null);
     }
@@ -69,7 +69,7 @@ class DecoderFuzzTest {
         DecoderFuzzTest.<HostRequest>sameAgain(
                 FrameType.REQUEST,
                 bytes,
-                (from, sink) -> RequestCodec.decodeRequests(new UnsafeBuffer(from), 0, from.length, request -> {
+                (from, sink) -> RequestCodec.decodeRequests(new ByteView(from), 0, from.length, request -> {
                     // A call that cannot be decoded is only rejected, and has no encoding.
                     if (request instanceof HostRequest.Malformed malformed) {
                         assertThat(malformed.problem()).isNotEmpty();
@@ -86,7 +86,7 @@ class DecoderFuzzTest {
         DecoderFuzzTest.<HostResponse>sameAgain(
                 FrameType.RESPONSE,
                 bytes,
-                (from, sink) -> RequestCodec.decodeResponses(new UnsafeBuffer(from), 0, from.length, sink),
+                (from, sink) -> RequestCodec.decodeResponses(new ByteView(from), 0, from.length, sink),
                 FrameWriter::add,
                 kind -> kind >= 1 && kind <= 3);
     }
@@ -96,7 +96,7 @@ class DecoderFuzzTest {
         DecoderFuzzTest.<HostMessage>sameAgain(
                 FrameType.HOST,
                 bytes,
-                (from, sink) -> HostCodec.decode(new UnsafeBuffer(from), 0, from.length, sink),
+                (from, sink) -> HostCodec.decode(new ByteView(from), 0, from.length, sink),
                 FrameWriter::add,
                 kind -> kind >= 1 && kind <= 3);
     }
@@ -104,9 +104,9 @@ class DecoderFuzzTest {
     @FuzzTest
     void membership(byte[] bytes) throws Exception {
         badAtWorst(bytes, () -> {
-            Membership read = MembershipCodec.decode(new UnsafeBuffer(bytes), 0, bytes.length);
+            Membership read = MembershipCodec.decode(new ByteView(bytes), 0, bytes.length);
             byte[] again = MembershipCodec.encode(read);
-            assertThat(MembershipCodec.decode(new UnsafeBuffer(again), 0, again.length))
+            assertThat(MembershipCodec.decode(new ByteView(again), 0, again.length))
                     .isEqualTo(read);
         });
     }
@@ -118,7 +118,7 @@ class DecoderFuzzTest {
             crc.update(bytes, 0, RECORD_CRC_OFFSET);
             int rest = RECORD_CRC_OFFSET + Integer.BYTES;
             crc.update(bytes, rest, bytes.length - rest);
-            new UnsafeBuffer(bytes).putInt(RECORD_CRC_OFFSET, (int) crc.getValue(), ByteOrder.LITTLE_ENDIAN);
+            new ByteView(bytes).putInt(RECORD_CRC_OFFSET, (int) crc.getValue(), ByteOrder.LITTLE_ENDIAN);
         }
         StoredRecord[] read = new StoredRecord[1];
         if (badAtWorst(bytes, () -> read[0] = RecordCodec.decode(bytes, StoredRecord.class))) {
@@ -178,7 +178,7 @@ class DecoderFuzzTest {
         RecordWalker records = new RecordWalker();
         int kind = -1;
         try {
-            records.wrapFrame(new UnsafeBuffer(frame), 0, frame.length);
+            records.wrapFrame(new ByteView(frame), 0, frame.length);
             while (records.next()) {
                 if (known.test(records.kind())) {
                     if (records.kind() != kind) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.Outcome;
+import io.flotilla.buffer.ByteView;
 import io.flotilla.config.Limits;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.Membership;
@@ -22,7 +23,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -34,7 +34,7 @@ class DecoderTest {
     @Test
     void recordsOfAnUnknownKindAreSkippedAndCounted() throws BadFrameException {
         byte[] known = Frames.of(FrameType.CONTROL, List.of(new ReplicateAck(1, UID, 2, 1, 3, 4)));
-        UnsafeBuffer frame = new UnsafeBuffer(new byte[known.length + 20]);
+        ByteView frame = new ByteView(new byte[known.length + 20]);
         RecordWalker.putHeader(frame, FrameCodec.HEADER_LENGTH, 20, 99);
         frame.putBytes(
                 FrameCodec.HEADER_LENGTH + 20,
@@ -51,7 +51,7 @@ class DecoderTest {
     @ValueSource(ints = {0, 64, 99, 255})
     void requestsAnswersAndHostMessagesOfAnUnknownKindAreSkippedAndCounted(int kind) throws BadFrameException {
         int length = RecordWalker.HEADER_LENGTH + Long.BYTES;
-        UnsafeBuffer frame = new UnsafeBuffer(new byte[FrameCodec.HEADER_LENGTH + length]);
+        ByteView frame = new ByteView(new byte[FrameCodec.HEADER_LENGTH + length]);
         RecordWalker.putHeader(frame, FrameCodec.HEADER_LENGTH, length, kind);
         List<Object> read = new ArrayList<>();
         assertThat(RequestCodec.decodeRequests(frame, 0, frame.capacity(), read::add))
@@ -67,12 +67,11 @@ class DecoderTest {
         HostRequest.SnapshotHeld held = new HostRequest.SnapshotHeld(0, 1, UID, 0, 2, "host-b", 3, 4, 5, 6);
         List<HostRequest> read = new ArrayList<>();
         byte[] frame = frameOf(held);
-        RequestCodec.decodeRequests(new UnsafeBuffer(frame), 0, frame.length, read::add);
+        RequestCodec.decodeRequests(new ByteView(frame), 0, frame.length, read::add);
         assertThat(read).containsExactly(held);
         byte[] ofNothing = frameOf(new HostRequest.SnapshotHeld(0, 1, UID, 0, 2, "host-b", 0, 4, 5, 6));
         assertThatExceptionOfType(BadFrameException.class)
-                .isThrownBy(
-                        () -> RequestCodec.decodeRequests(new UnsafeBuffer(ofNothing), 0, ofNothing.length, read::add))
+                .isThrownBy(() -> RequestCodec.decodeRequests(new ByteView(ofNothing), 0, ofNothing.length, read::add))
                 .withMessageContaining("invalid snapshot description");
     }
 
@@ -124,7 +123,7 @@ class DecoderTest {
 
     private static List<HostResponse> answersIn(byte[] frame) throws BadFrameException {
         List<HostResponse> answers = new ArrayList<>();
-        RequestCodec.decodeResponses(new UnsafeBuffer(frame), 0, frame.length, answers::add);
+        RequestCodec.decodeResponses(new ByteView(frame), 0, frame.length, answers::add);
         return answers;
     }
 
@@ -132,7 +131,7 @@ class DecoderTest {
     private static byte[] changed(byte[] frame, int offset, int value) {
         byte[] changed = frame.clone();
         changed[offset] = (byte) value;
-        UnsafeBuffer buffer = new UnsafeBuffer(changed);
+        ByteView buffer = new ByteView(changed);
         int crc = new FrameChecksum().of(buffer, 0, changed.length);
         buffer.putInt(FrameCodec.CRC_OFFSET, crc, ByteOrder.LITTLE_ENDIAN);
         return changed;
@@ -186,7 +185,7 @@ class DecoderTest {
         assertThat(HandshakeCodec.decode(Frames.direct(frame, 5), 5, frame.length))
                 .isEqualTo(handshake);
         byte[] newer = Arrays.copyOf(frame, frame.length + 10);
-        UnsafeBuffer buffer = new UnsafeBuffer(newer);
+        ByteView buffer = new ByteView(newer);
         buffer.putInt(FrameCodec.LENGTH_OFFSET, newer.length, ByteOrder.LITTLE_ENDIAN);
         buffer.putInt(FrameCodec.CRC_OFFSET, new FrameChecksum().of(buffer, 0, newer.length), ByteOrder.LITTLE_ENDIAN);
         assertThat(HandshakeCodec.decode(buffer, 0, newer.length)).isEqualTo(handshake);
@@ -208,10 +207,10 @@ class DecoderTest {
     @Test
     void namesWithControlCharactersAreRefusedAndTextsLoseThem() throws BadFrameException {
         byte[] forged = HandshakeCodec.encode(new Handshake(1, 1, "d", "a\nb", 1, 1, Lane.MESSAGES, 1, 0, "t"));
-        assertThatThrownBy(() -> HandshakeCodec.decode(new UnsafeBuffer(forged), 0, forged.length))
+        assertThatThrownBy(() -> HandshakeCodec.decode(new ByteView(forged), 0, forged.length))
                 .hasMessageContaining("control characters");
         byte[] refusal = HandshakeCodec.encodeRefusal(Reason.HOST, "line\nline");
-        assertThat(HandshakeCodec.decodeRefusal(new UnsafeBuffer(refusal), 0, refusal.length))
+        assertThat(HandshakeCodec.decodeRefusal(new ByteView(refusal), 0, refusal.length))
                 .isEqualTo(new HandshakeRefusal(Reason.HOST, "line?line"));
     }
 
@@ -223,7 +222,7 @@ class DecoderTest {
 
     private static String refusal(String text) throws BadFrameException {
         byte[] refusal = HandshakeCodec.encodeRefusal(Reason.HOST, text);
-        return HandshakeCodec.decodeRefusal(new UnsafeBuffer(refusal), 0, refusal.length)
+        return HandshakeCodec.decodeRefusal(new ByteView(refusal), 0, refusal.length)
                 .text();
     }
 
@@ -241,7 +240,7 @@ class DecoderTest {
         writer.add(new HostMessage.LeaderLookupResponse(7, 0, ""));
         byte[] frame = Frames.finish(writer);
         List<HostMessage> read = new ArrayList<>();
-        assertThat(HostCodec.decode(new UnsafeBuffer(frame), 0, frame.length, read::add))
+        assertThat(HostCodec.decode(new ByteView(frame), 0, frame.length, read::add))
                 .isZero();
         assertThat(read)
                 .containsExactly(
@@ -329,7 +328,7 @@ class DecoderTest {
 
     /** One voter, one learner and one witness, each of which is none when its id is 0. */
     private static byte[] membership(long... ids) {
-        UnsafeBuffer bytes = new UnsafeBuffer(new byte[64]);
+        ByteView bytes = new ByteView(new byte[64]);
         bytes.putByte(0, (byte) MembershipCodec.VERSION);
         int at = 1;
         for (long id : ids) {

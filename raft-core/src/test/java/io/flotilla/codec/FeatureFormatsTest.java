@@ -12,6 +12,7 @@ import io.flotilla.FlotillaException.ResultUnavailable;
 import io.flotilla.FlotillaException.SessionExpired;
 import io.flotilla.FlotillaException.Unsupported;
 import io.flotilla.Outcome;
+import io.flotilla.buffer.ByteView;
 import io.flotilla.client.SessionCommand;
 import io.flotilla.codec.HostMessage.InitialMemberAnswer.Verdict;
 import io.flotilla.config.GroupConfig;
@@ -54,7 +55,6 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -427,7 +427,7 @@ class FeatureFormatsTest {
 
     private static GroupCall<?> decodeCall(byte[] bytes) throws BadFrameException {
         PayloadReader body = new PayloadReader();
-        body.wrap(new UnsafeBuffer(bytes), 0, bytes.length);
+        body.wrap(new ByteView(bytes), 0, bytes.length);
         return GroupCallCodec.decode(body);
     }
 
@@ -437,7 +437,7 @@ class FeatureFormatsTest {
                 CRC32C crc = new CRC32C();
                 crc.update(bytes, 0, Integer.BYTES);
                 crc.update(bytes, 2 * Integer.BYTES, bytes.length - 2 * Integer.BYTES);
-                new UnsafeBuffer(bytes).putInt(Integer.BYTES, (int) crc.getValue(), ByteOrder.LITTLE_ENDIAN);
+                new ByteView(bytes).putInt(Integer.BYTES, (int) crc.getValue(), ByteOrder.LITTLE_ENDIAN);
             }
             return RecordCodec.decode(bytes, value.getClass());
         };
@@ -447,7 +447,7 @@ class FeatureFormatsTest {
     private static Format host(String name, HostMessage message) {
         Decoder decoder = bytes -> {
             List<HostMessage> decoded = new ArrayList<>();
-            UnsafeBuffer frame = frameOf(bytes);
+            ByteView frame = frameOf(bytes);
             HostCodec.decode(frame, 0, frame.capacity(), decoded::add);
             return decoded.get(0);
         };
@@ -458,7 +458,7 @@ class FeatureFormatsTest {
     private static Format request(String name, HostRequest request, int tailBytes) {
         Decoder decoder = bytes -> {
             List<HostRequest> decoded = new ArrayList<>();
-            UnsafeBuffer frame = frameOf(bytes);
+            ByteView frame = frameOf(bytes);
             RequestCodec.decodeRequests(frame, 0, frame.capacity(), decoded::add);
             if (decoded.get(0) instanceof HostRequest.Malformed call) {
                 throw new BadFrameException(call.problem()); // refused, although the connection stays open
@@ -476,7 +476,7 @@ class FeatureFormatsTest {
     private static Format response(String name, HostResponse response, int tailBytes) {
         Decoder decoder = bytes -> {
             List<HostResponse> decoded = new ArrayList<>();
-            UnsafeBuffer frame = frameOf(bytes);
+            ByteView frame = frameOf(bytes);
             RequestCodec.decodeResponses(frame, 0, frame.capacity(), decoded::add);
             return decoded.get(0);
         };
@@ -497,8 +497,8 @@ class FeatureFormatsTest {
     }
 
     /** Puts one record behind an empty frame header, which the record decoders do not read. */
-    private static UnsafeBuffer frameOf(byte[] record) {
-        UnsafeBuffer frame = new UnsafeBuffer(new byte[FrameCodec.HEADER_LENGTH + record.length]);
+    private static ByteView frameOf(byte[] record) {
+        ByteView frame = new ByteView(new byte[FrameCodec.HEADER_LENGTH + record.length]);
         frame.putBytes(FrameCodec.HEADER_LENGTH, record);
         if (record.length >= Integer.BYTES) {
             frame.putInt(FrameCodec.HEADER_LENGTH, record.length, ByteOrder.LITTLE_ENDIAN);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.Outcome;
+import io.flotilla.buffer.ByteView;
 import io.flotilla.model.internal.Message;
 import io.flotilla.model.internal.Message.Replicate;
 import io.flotilla.spi.BadFrameException;
@@ -16,7 +17,6 @@ import java.util.List;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /** Messages survive their frame, and no bytes break the decoder. */
 class FrameProperties {
@@ -35,12 +35,12 @@ class FrameProperties {
     void truncatedFrameIsRejectedOrEndsEarly(@ForAll long seed, @ForAll @IntRange(min = 1, max = 8) int count) {
         List<Message> messages = messages(seed, count);
         byte[] frame = Frames.of(FrameType.MESSAGES, messages);
-        UnsafeBuffer buffer = new UnsafeBuffer(frame);
+        ByteView buffer = new ByteView(frame);
         for (int length = 0; length < frame.length; length += 1 + length / 200) {
             int cut = length;
             assertThatThrownBy(() -> FrameCodec.checkFrame(buffer, 0, cut, new FrameChecksum()))
                     .isInstanceOf(BadFrameException.class);
-            decodesOrIsBad(new UnsafeBuffer(Arrays.copyOf(frame, cut)), cut);
+            decodesOrIsBad(new ByteView(Arrays.copyOf(frame, cut)), cut);
         }
     }
 
@@ -49,7 +49,7 @@ class FrameProperties {
             @ForAll long seed, @ForAll @IntRange(min = 1, max = 8) int count, @ForAll @IntRange(min = 0) int bit) {
         byte[] frame = Frames.of(FrameType.MESSAGES, messages(seed, count));
         flip(frame, bit);
-        assertThatThrownBy(() -> FrameCodec.checkFrame(new UnsafeBuffer(frame), 0, frame.length, new FrameChecksum()))
+        assertThatThrownBy(() -> FrameCodec.checkFrame(new ByteView(frame), 0, frame.length, new FrameChecksum()))
                 .isInstanceOf(BadFrameException.class);
     }
 
@@ -58,12 +58,12 @@ class FrameProperties {
             @ForAll long seed, @ForAll @IntRange(min = 1, max = 4) int count, @ForAll @IntRange(min = 0) int bit) {
         byte[] frame = Frames.of(FrameType.MESSAGES, messages(seed, count));
         flip(frame, bit);
-        decodesOrIsBad(new UnsafeBuffer(frame), frame.length);
+        decodesOrIsBad(new ByteView(frame), frame.length);
     }
 
     @Property
     void aLengthBeyondTheCapOfItsTypeIsRefusedByTheHeaderAlone(@ForAll FrameType type) throws BadFrameException {
-        UnsafeBuffer header = new UnsafeBuffer(TestFrames.frame(type, new byte[0]));
+        ByteView header = new ByteView(TestFrames.frame(type, new byte[0]));
         header.putInt(FrameCodec.LENGTH_OFFSET, type.maxBytes(), ByteOrder.LITTLE_ENDIAN);
         assertThat(FrameCodec.checkHeader(header, 0)).isEqualTo(type.maxBytes());
         for (int length : new int[] {type.maxBytes() + 1, Integer.MAX_VALUE, -1, 0, FrameCodec.HEADER_LENGTH - 1}) {
@@ -76,9 +76,9 @@ class FrameProperties {
 
     @Property(tries = 2_000)
     void anyBytesAreMessagesOrABadFrame(@ForAll byte[] bytes) {
-        decodesOrIsBad(new UnsafeBuffer(bytes), bytes.length);
+        decodesOrIsBad(new ByteView(bytes), bytes.length);
         try {
-            FrameCodec.checkFrame(new UnsafeBuffer(bytes), 0, bytes.length, new FrameChecksum());
+            FrameCodec.checkFrame(new ByteView(bytes), 0, bytes.length, new FrameChecksum());
         } catch (BadFrameException e) {
             assertThat(e.getMessage()).isNotEmpty();
         }
@@ -105,7 +105,7 @@ class FrameProperties {
         writer.add(new HostResponse.TransferOk(number));
         byte[] responses = Frames.finish(writer);
         List<HostResponse> answers = new ArrayList<>();
-        assertThat(RequestCodec.decodeResponses(new UnsafeBuffer(responses), 0, responses.length, answers::add))
+        assertThat(RequestCodec.decodeResponses(new ByteView(responses), 0, responses.length, answers::add))
                 .isZero();
         assertThat(((HostResponse.ProposeOk) answers.get(0)).data()).isEqualTo(hasData ? payload : null);
         String readable = new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8);
@@ -117,7 +117,7 @@ class FrameProperties {
     void anyBytesAreRequestsAnswersHostMessagesOrABadFrame(@ForAll byte[] bytes) {
         byte[] frame = new byte[FrameCodec.HEADER_LENGTH + bytes.length];
         System.arraycopy(bytes, 0, frame, FrameCodec.HEADER_LENGTH, bytes.length);
-        UnsafeBuffer buffer = new UnsafeBuffer(frame);
+        ByteView buffer = new ByteView(frame);
         isBadAtWorst(() -> RequestCodec.decodeRequests(buffer, 0, frame.length, ignored -> {}));
         isBadAtWorst(() -> RequestCodec.decodeResponses(buffer, 0, frame.length, ignored -> {}));
         isBadAtWorst(() -> HostCodec.decode(buffer, 0, frame.length, ignored -> {}));
@@ -139,7 +139,7 @@ class FrameProperties {
         }
     }
 
-    private static void decodesOrIsBad(UnsafeBuffer buffer, int length) {
+    private static void decodesOrIsBad(ByteView buffer, int length) {
         isBadAtWorst(() -> Frames.decodeUnchecked(buffer, 0, length));
     }
 

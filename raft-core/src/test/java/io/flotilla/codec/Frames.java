@@ -1,5 +1,6 @@
 package io.flotilla.codec;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.model.internal.Message;
 import io.flotilla.spi.BadFrameException;
 import io.flotilla.spi.FrameParts;
@@ -7,7 +8,6 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /** Frames as arrays, for tests. */
 final class Frames {
@@ -56,6 +56,6 @@ final class Frames {
     static DirectBuffer direct(byte[] bytes, int offset) {
         ByteBuffer memory = ByteBuffer.allocateDirect(offset + bytes.length);
         memory.put(offset, bytes);
-        return new UnsafeBuffer(memory);
+        return new ByteView(memory);
     }
 }

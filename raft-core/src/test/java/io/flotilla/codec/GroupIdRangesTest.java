@@ -3,13 +3,13 @@ package io.flotilla.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.spi.BadFrameException;
 import io.flotilla.testkit.AllocationMeter;
 import java.nio.ByteOrder;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 
 class GroupIdRangesTest {
@@ -48,7 +48,7 @@ class GroupIdRangesTest {
 
     @Test
     void truncatedListIsRejectedBeforeItsBoundsAreAllocated() {
-        UnsafeBuffer header = new UnsafeBuffer(new byte[Byte.BYTES + Integer.BYTES]);
+        ByteView header = new ByteView(new byte[Byte.BYTES + Integer.BYTES]);
         header.putInt(Byte.BYTES, GroupIdRanges.MAX_BYTES, ByteOrder.LITTLE_ENDIAN);
 
         assertThatThrownBy(() -> AllocationMeter.bounded(header.capacity(), Long.BYTES, () -> {

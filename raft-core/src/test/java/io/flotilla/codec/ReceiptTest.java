@@ -3,11 +3,11 @@ package io.flotilla.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.spi.BadFrameException;
 import io.flotilla.testkit.TestFrames;
 import java.util.HexFormat;
 import java.util.stream.IntStream;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 
 class ReceiptTest {
@@ -23,15 +23,15 @@ class ReceiptTest {
     void encodingMatchesTheGoldenBytes() throws BadFrameException {
         assertThat(TestFrames.bytes(RECEIPT.request().encode())).isEqualTo(request);
         assertThat(TestFrames.bytes(RECEIPT.encode())).isEqualTo(receipt);
-        assertThat(Receipt.Request.decode(new UnsafeBuffer(request), 0, request.length))
+        assertThat(Receipt.Request.decode(new ByteView(request), 0, request.length))
                 .isEqualTo(RECEIPT.request());
-        assertThat(Receipt.decode(new UnsafeBuffer(receipt), 0, receipt.length)).isEqualTo(RECEIPT);
+        assertThat(Receipt.decode(new ByteView(receipt), 0, receipt.length)).isEqualTo(RECEIPT);
     }
 
     @Test
     void aTruncatedReceiptIsABadFrame() {
         IntStream.range(FrameCodec.HEADER_LENGTH, receipt.length)
-                .forEach(length -> assertThatThrownBy(() -> Receipt.decode(new UnsafeBuffer(receipt), 0, length))
+                .forEach(length -> assertThatThrownBy(() -> Receipt.decode(new ByteView(receipt), 0, length))
                         .isInstanceOf(BadFrameException.class));
     }
 }

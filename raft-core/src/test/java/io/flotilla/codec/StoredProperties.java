@@ -3,6 +3,7 @@ package io.flotilla.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.codec.StoredRecord.AddressRecord;
 import io.flotilla.codec.StoredRecord.GroupRecord;
 import io.flotilla.codec.StoredRecord.HostRecord;
@@ -32,7 +33,6 @@ import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /** Memberships and small records survive being stored, and no stored bytes break their readers. */
 class StoredProperties {
@@ -121,7 +121,7 @@ class StoredProperties {
         CRC32C crc = new CRC32C();
         crc.update(bytes, 0, Integer.BYTES);
         crc.update(bytes, 2 * Integer.BYTES, bytes.length - 2 * Integer.BYTES);
-        new UnsafeBuffer(bytes).putInt(Integer.BYTES, (int) crc.getValue(), ByteOrder.LITTLE_ENDIAN);
+        new ByteView(bytes).putInt(Integer.BYTES, (int) crc.getValue(), ByteOrder.LITTLE_ENDIAN);
         return bytes;
     }
 

@@ -3,6 +3,7 @@ package io.flotilla.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.codec.FrameType;
 import io.flotilla.codec.FrameWriter;
 import io.flotilla.codec.Handshake;
@@ -27,7 +28,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -49,7 +49,7 @@ class InboundDispatcherRaceTest {
             if (frame[io.flotilla.codec.FrameCodec.TYPE_OFFSET] == FrameType.RESPONSE.code()) {
                 try {
                     RequestCodec.decodeResponses(
-                            new UnsafeBuffer(frame),
+                            new ByteView(frame),
                             0,
                             frame.length,
                             response -> byRequest
@@ -113,7 +113,7 @@ class InboundDispatcherRaceTest {
                 Limits.MAX_FRAME_BYTES,
                 0,
                 "h1"));
-        String from = transport.listener().accept(new UnsafeBuffer(hello), 0, hello.length, null, null);
+        String from = transport.listener().accept(new ByteView(hello), 0, hello.length, null, null);
         await().atMost(Duration.ofSeconds(30))
                 .until(() -> engine.network().incarnations().isPinned("h2"));
         List<Thread> senders = new ArrayList<>();
@@ -146,7 +146,7 @@ class InboundDispatcherRaceTest {
         try {
             for (int i = 0; i < FRAMES; i++) {
                 byte[] frame = requests(first + (long) i * REQUESTS_PER_FRAME);
-                listener.onFrame(from, new UnsafeBuffer(frame), 0, frame.length);
+                listener.onFrame(from, new ByteView(frame), 0, frame.length);
                 listener.onFramesEnd();
             }
         } catch (BadFrameException e) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.Problem;
 import io.flotilla.ProblemKind;
+import io.flotilla.buffer.ByteView;
 import io.flotilla.codec.FrameType;
 import io.flotilla.codec.FrameWriter;
 import io.flotilla.codec.Handshake;
@@ -35,7 +36,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -147,7 +147,7 @@ class InboundDispatcherTest {
     private String accept(Handshake handshake, @Nullable String called, @Nullable String certified)
             throws HandshakeRefusedException {
         byte[] bytes = HandshakeCodec.encode(handshake);
-        return transport.listener().accept(new UnsafeBuffer(bytes), 0, bytes.length, called, certified);
+        return transport.listener().accept(new ByteView(bytes), 0, bytes.length, called, certified);
     }
 
     private void assertRefused(
@@ -253,8 +253,7 @@ class InboundDispatcherTest {
         disk.crash();
         assertThat(disk.open().records()).containsKey(AddressBook.key("h2"));
         byte[] hello = transport.listener().handshake("h2");
-        assertThat(HandshakeCodec.decode(new UnsafeBuffer(hello), 0, hello.length)
-                        .address())
+        assertThat(HandshakeCodec.decode(new ByteView(hello), 0, hello.length).address())
                 .isEqualTo("h1:1");
     }
 
@@ -268,20 +267,20 @@ class InboundDispatcherTest {
     void framesAreDroppedUntilThePeersIncarnationIsDurable() throws Exception {
         accept(of("sim", "h2", 5, Limits.MAX_FRAME_BYTES), null, null);
         byte[] frame = TestFrames.frame(FrameType.CONTROL, new byte[0]);
-        transport.listener().onFrame("h2", new UnsafeBuffer(frame), 0, frame.length);
+        transport.listener().onFrame("h2", new ByteView(frame), 0, frame.length);
         byte[] request = TestFrames.frame(FrameType.REQUEST, new byte[0]);
-        transport.listener().onFrame("h2", new UnsafeBuffer(request), 0, request.length);
+        transport.listener().onFrame("h2", new ByteView(request), 0, request.length);
         assertThat(engine.counters()).containsEntry("frames_dropped_inbound", 2L);
         runAll();
         assertThat(engine.network().incarnations().isPinned("h2")).isTrue();
-        transport.listener().onFrame("h2", new UnsafeBuffer(frame), 0, frame.length);
+        transport.listener().onFrame("h2", new ByteView(frame), 0, frame.length);
         assertThat(engine.counters()).containsEntry("frames_dropped_inbound", 2L);
     }
 
     @Test
     void framesOfANewerReleaseAreLeftAlone() {
         byte[] unknown = TestFrames.frame(99, new byte[4]);
-        assertThatCode(() -> transport.listener().onFrame("h2", new UnsafeBuffer(unknown), 0, unknown.length))
+        assertThatCode(() -> transport.listener().onFrame("h2", new ByteView(unknown), 0, unknown.length))
                 .doesNotThrowAnyException();
     }
 
@@ -296,7 +295,7 @@ class InboundDispatcherTest {
         writer.add(new HostResponse.TransferOk(Long.MAX_VALUE));
         FrameParts parts = new FrameParts();
         writer.finish(parts);
-        UnsafeBuffer frame = new UnsafeBuffer(new byte[parts.totalLength()]);
+        ByteView frame = new ByteView(new byte[parts.totalLength()]);
         int end = 0;
         for (int i = 0; i < parts.count(); i++) {
             frame.putBytes(end, parts.array(i), parts.offset(i), parts.length(i));

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.engine.runtime.ThreadRunner;
 import io.flotilla.spi.AgentRunner.Running;
 import io.flotilla.spi.EngineAgent;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
-import org.agrona.concurrent.ManyToOneConcurrentLinkedQueue;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -23,7 +23,7 @@ class WakeTest {
 
     /** Drains its inbox. It has no deadline, so nothing makes up for a lost wake-up. */
     private static final class Taker implements EngineAgent {
-        final ManyToOneConcurrentLinkedQueue<Long> inbox = new ManyToOneConcurrentLinkedQueue<>();
+        final ConcurrentLinkedQueue<Long> inbox = new ConcurrentLinkedQueue<>();
         final AtomicLong taken = new AtomicLong();
 
         @Override

@@ -1,5 +1,6 @@
 package io.flotilla.fleet;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.codec.FrameCodec;
 import io.flotilla.codec.FrameType;
 import io.flotilla.codec.HostRequest;
@@ -16,7 +17,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /** A transport wrapper that records the bytes of the successful host calls that its host makes. */
 public final class HostCallRecorder extends FaultyTransport {
@@ -33,7 +33,7 @@ public final class HostCallRecorder extends FaultyTransport {
 
     @Override
     public boolean send(String hostId, FrameParts frame) {
-        UnsafeBuffer bytes = new UnsafeBuffer(TestFrames.bytes(frame));
+        ByteView bytes = new ByteView(TestFrames.bytes(frame));
         try {
             if (FrameCodec.type(bytes, 0) == FrameType.REQUEST) {
                 RequestCodec.decodeRequests(bytes, 0, bytes.capacity(), this::onRequest);

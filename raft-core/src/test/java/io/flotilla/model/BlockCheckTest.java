@@ -2,10 +2,10 @@ package io.flotilla.model;
 
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.model.internal.EntryBlockBuilder;
 import io.flotilla.model.internal.EntryKind;
 import java.nio.ByteOrder;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -21,7 +21,7 @@ class BlockCheckTest {
         builder.add(EntryKind.COMMAND, new byte[3]);
         builder.add(EntryKind.COMMAND, new byte[0]);
         byte[] bytes = builder.build(1, 1, UID).bytes();
-        new UnsafeBuffer(bytes).putInt(EntryBlock.HEADER_LENGTH, claimed, ByteOrder.LITTLE_ENDIAN);
+        new ByteView(bytes).putInt(EntryBlock.HEADER_LENGTH, claimed, ByteOrder.LITTLE_ENDIAN);
         assertCorrupt(bytes, "entry 0 of 2");
     }
 
@@ -42,7 +42,7 @@ class BlockCheckTest {
     /** Puts the checksum right first. */
     private static void assertCorrupt(byte[] bytes, String problem) {
         int crc = EntryBlock.checksum(bytes, 0, bytes.length, UID);
-        new UnsafeBuffer(bytes).putInt(EntryBlock.CRC_OFFSET, crc, ByteOrder.LITTLE_ENDIAN);
+        new ByteView(bytes).putInt(EntryBlock.CRC_OFFSET, crc, ByteOrder.LITTLE_ENDIAN);
         assertThatExceptionOfType(CorruptBlockException.class)
                 .isThrownBy(() -> EntryBlock.parse(bytes, 0, bytes.length, UID))
                 .withMessageContaining(problem);

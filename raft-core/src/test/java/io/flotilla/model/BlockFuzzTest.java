@@ -3,6 +3,7 @@ package io.flotilla.model;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
+import io.flotilla.buffer.ByteView;
 import io.flotilla.model.internal.EntryBlockBuilder;
 import io.flotilla.model.internal.EntryCursor;
 import io.flotilla.model.internal.EntryKind;
@@ -10,7 +11,6 @@ import io.flotilla.testkit.AllocationMeter;
 import io.flotilla.testkit.Damage;
 import java.nio.ByteOrder;
 import java.util.List;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
 
 /**
@@ -24,7 +24,7 @@ class BlockFuzzTest {
     @FuzzTest
     void block(byte[] bytes) throws Exception {
         if (bytes.length >= EntryBlock.HEADER_LENGTH) {
-            UnsafeBuffer buffer = new UnsafeBuffer(bytes);
+            ByteView buffer = new ByteView(bytes);
             int claimed = buffer.getInt(EntryBlock.LENGTH_OFFSET, ByteOrder.LITTLE_ENDIAN);
             int length = claimed < EntryBlock.HEADER_LENGTH || claimed > bytes.length ? bytes.length : claimed;
             buffer.putInt(EntryBlock.CRC_OFFSET, EntryBlock.checksum(bytes, 0, length, UID), ByteOrder.LITTLE_ENDIAN);

@@ -1,9 +1,9 @@
 package io.flotilla.logdb;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.logdb.store.OrderedStore;
 import io.flotilla.spi.LogDbException;
 import org.agrona.DirectBuffer;
-import org.agrona.MutableDirectBuffer;
 import org.lmdbjava.Dbi;
 import org.lmdbjava.LmdbException;
 import org.lmdbjava.PutFlags;
@@ -19,12 +19,12 @@ final class LmdbChange extends LmdbView implements OrderedStore.Write {
     }
 
     @Override
-    public MutableDirectBuffer put(DirectBuffer key, int keyLength, int length) throws LogDbException {
+    public ByteView put(DirectBuffer key, int keyLength, int length) throws LogDbException {
         return reserve(key, keyLength, length, ANYWHERE);
     }
 
     @Override
-    public MutableDirectBuffer append(DirectBuffer key, int keyLength, int length) throws LogDbException {
+    public ByteView append(DirectBuffer key, int keyLength, int length) throws LogDbException {
         return reserve(key, keyLength, length, AT_THE_END);
     }
 
@@ -52,11 +52,10 @@ final class LmdbChange extends LmdbView implements OrderedStore.Write {
         txn.close();
     }
 
-    private MutableDirectBuffer reserve(DirectBuffer key, int keyLength, int length, PutFlags[] flags)
-            throws LogDbException {
+    private ByteView reserve(DirectBuffer key, int keyLength, int length, PutFlags[] flags) throws LogDbException {
         keyPart.wrap(key, 0, keyLength);
         try {
-            return (MutableDirectBuffer) dbi.reserve(txn, keyPart, length, flags);
+            return (ByteView) dbi.reserve(txn, keyPart, length, flags);
         } catch (LmdbException e) {
             throw abortAndConvert(e);
         }

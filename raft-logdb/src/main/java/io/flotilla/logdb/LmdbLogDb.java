@@ -17,8 +17,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The standard log store, backed by LMDB. With Agrona 2, the JVM needs {@code --add-opens} for {@code
- * java.base/jdk.internal.misc}.
+ * The standard log store, backed by LMDB.
  *
  * <p>A store needs its own directory, and creates files that only their owner can read. Interrupting a caller does not
  * affect an open store.

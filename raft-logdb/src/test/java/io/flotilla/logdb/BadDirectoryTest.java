@@ -6,6 +6,8 @@ import static io.flotilla.testkit.Logs.large;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.buffer.ByteView;
+import io.flotilla.logdb.internal.ByteViewProxy;
 import io.flotilla.logdb.internal.StoreDisk;
 import io.flotilla.logdb.store.JournalLayout;
 import io.flotilla.logdb.store.StoreHeader;
@@ -25,14 +27,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.lmdbjava.Dbi;
-import org.lmdbjava.DirectBufferProxy;
 import org.lmdbjava.Env;
 import org.lmdbjava.EnvFlags;
 import org.lmdbjava.Txn;
@@ -211,7 +211,7 @@ class BadDirectoryTest {
     void aStoreOfANewerFormatIsRefusedWithBothVersions() throws LogDbException {
         open().close();
         StoreHeader plain = new StoreHeader(0, 0, 0);
-        UnsafeBuffer header = direct(plain.length());
+        ByteView header = direct(plain.length());
         byte[] bytes = new byte[plain.length()];
         plain.encode(header);
         header.getBytes(0, bytes);
@@ -219,7 +219,7 @@ class BadDirectoryTest {
         int crc = JournalLayout.crcAround(bytes, JournalLayout.HEADER_CRC, bytes.length);
         header.putBytes(0, bytes);
         header.putInt(JournalLayout.HEADER_CRC, crc, JournalLayout.LE);
-        UnsafeBuffer key = direct(1);
+        ByteView key = direct(1);
         key.putByte(0, JournalLayout.HEADER_KEY);
         try (Env<DirectBuffer> env = environment()) {
             env.dbiBuilder().unnamed().defaultComparator().open().put(key, header);
@@ -281,7 +281,7 @@ class BadDirectoryTest {
     }
 
     private Env<DirectBuffer> environment() {
-        return Env.builder(DirectBufferProxy.PROXY_DB)
+        return Env.builder(ByteViewProxy.INSTANCE)
                 .mapSize(1 << 30)
                 .flags(EnvFlags.MDB_NOTLS)
                 .open(directory);
@@ -292,13 +292,13 @@ class BadDirectoryTest {
         dbi.put(utf8(key), utf8(value));
     }
 
-    private static UnsafeBuffer utf8(String text) {
-        UnsafeBuffer buffer = direct(text.length());
-        buffer.putStringWithoutLengthAscii(0, text);
+    private static ByteView utf8(String text) {
+        ByteView buffer = direct(text.length());
+        buffer.putBytes(0, text.getBytes(StandardCharsets.US_ASCII));
         return buffer;
     }
 
-    private static UnsafeBuffer direct(int length) {
-        return new UnsafeBuffer(ByteBuffer.allocateDirect(length));
+    private static ByteView direct(int length) {
+        return new ByteView(ByteBuffer.allocateDirect(length));
     }
 }

@@ -6,6 +6,8 @@ import static io.flotilla.testkit.Logs.large;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.buffer.ByteView;
+import io.flotilla.logdb.internal.ByteViewProxy;
 import io.flotilla.logdb.store.OrderedStore;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.ReplicaKey;
@@ -24,11 +26,9 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.lmdbjava.DirectBufferProxy;
 import org.lmdbjava.Env;
 import org.lmdbjava.EnvFlags;
 
@@ -143,7 +143,7 @@ class ReaderSlotsTest {
     void slotsOfAnEarlierProcessWithTheSameIdAreFreeThoughAToolHasTheStoreOpen() throws Exception {
         open().close();
         try (Tool tool = Tool.start(directory, 1)) {
-            Env<DirectBuffer> earlier = Env.builder(DirectBufferProxy.PROXY_DB)
+            Env<DirectBuffer> earlier = Env.builder(ByteViewProxy.INSTANCE)
                     .flags(EnvFlags.MDB_NOTLS)
                     .open(directory);
             for (int slot = tool.slots; slot < ALL - 1; slot++) {
@@ -175,7 +175,7 @@ class ReaderSlotsTest {
 
     /** Writes one value again and again. */
     private static void rewrite(LmdbStore store, int times) throws LogDbException {
-        DirectBuffer key = new UnsafeBuffer(ByteBuffer.allocateDirect(1));
+        DirectBuffer key = new ByteView(ByteBuffer.allocateDirect(1));
         for (int i = 0; i < times; i++) {
             try (OrderedStore.Write write = store.beginWrite(VALUE_BYTES, false)) {
                 write.put(key, 1, VALUE_BYTES).setMemory(0, VALUE_BYTES, (byte) i);

@@ -91,9 +91,7 @@ final class SavingChild {
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.add("-Xmx64m");
         ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-                .filter(flag -> flag.startsWith("--add-opens")
-                        || flag.startsWith("--enable-native")
-                        || flag.startsWith("-Dflotilla.development"))
+                .filter(flag -> flag.startsWith("--enable-native") || flag.startsWith("-Dflotilla.development"))
                 .forEach(command::add);
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), main.getName()));
         command.addAll(List.of(arguments));

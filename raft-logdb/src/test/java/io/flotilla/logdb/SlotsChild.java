@@ -1,11 +1,11 @@
 package io.flotilla.logdb;
 
+import io.flotilla.logdb.internal.ByteViewProxy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.agrona.DirectBuffer;
-import org.lmdbjava.DirectBufferProxy;
 import org.lmdbjava.Env;
 import org.lmdbjava.EnvFlags;
 import org.lmdbjava.Txn;
@@ -18,7 +18,7 @@ final class SlotsChild {
     private SlotsChild() {}
 
     public static void main(String[] arguments) throws IOException {
-        Env<DirectBuffer> env = Env.builder(DirectBufferProxy.PROXY_DB)
+        Env<DirectBuffer> env = Env.builder(ByteViewProxy.INSTANCE)
                 .mapSize(1 << 30)
                 .flags(EnvFlags.MDB_NOTLS)
                 .open(Path.of(arguments[0]));

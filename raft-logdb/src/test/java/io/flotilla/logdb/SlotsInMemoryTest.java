@@ -3,6 +3,7 @@ package io.flotilla.logdb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.logdb.internal.ByteViewProxy;
 import io.flotilla.logdb.internal.SlotsInMemory;
 import io.flotilla.logdb.workload.BatchSeries;
 import io.flotilla.logdb.workload.StoreText;
@@ -15,7 +16,6 @@ import org.agrona.DirectBuffer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.lmdbjava.DirectBufferProxy;
 import org.lmdbjava.Env;
 import org.lmdbjava.EnvFlags;
 
@@ -110,7 +110,7 @@ class SlotsInMemoryTest {
     }
 
     private static Env<DirectBuffer> environment(Path store) {
-        return Env.builder(DirectBufferProxy.PROXY_DB)
+        return Env.builder(ByteViewProxy.INSTANCE)
                 .mapSize(1 << 20)
                 .flags(EnvFlags.MDB_NOTLS)
                 .open(store);

@@ -1,5 +1,6 @@
 package io.flotilla.transport;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.codec.FrameCodec;
 import io.flotilla.codec.FrameType;
 import io.flotilla.codec.HandshakeCodec;
@@ -13,7 +14,6 @@ import io.netty.channel.EventLoop;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** One attempt of a client to connect to an address, and the connection that results. Owned by the event loop. */
@@ -128,12 +128,12 @@ final class ClientDial {
         }
 
         @Override
-        void onHandshakeFrame(FrameType type, UnsafeBuffer buffer, int offset, int length) {
+        void onHandshakeFrame(FrameType type, ByteView buffer, int offset, int length) {
             // Only an abandoned dial gets here.
         }
 
         @Override
-        void onDataFrame(UnsafeBuffer buffer, int offset, int length) throws BadFrameException {
+        void onDataFrame(ByteView buffer, int offset, int length) throws BadFrameException {
             if (!answered && FrameCodec.type(buffer, offset) == FrameType.HANDSHAKE_REFUSED) {
                 refusal = HandshakeCodec.decodeRefusal(buffer, offset, length);
             }

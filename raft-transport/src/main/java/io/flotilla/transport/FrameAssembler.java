@@ -1,5 +1,6 @@
 package io.flotilla.transport;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.codec.FrameChecksum;
 import io.flotilla.codec.FrameCodec;
 import io.flotilla.codec.FrameType;
@@ -7,7 +8,6 @@ import io.flotilla.spi.BadFrameException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.nio.ByteBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
 final class FrameAssembler {
     /** Receives frames whose header and checksum are valid. The buffer is valid only during the call. */
     interface Sink {
-        void onFrame(FrameType type, UnsafeBuffer buffer, int offset, int length) throws BadFrameException;
+        void onFrame(FrameType type, ByteView buffer, int offset, int length) throws BadFrameException;
 
         /** A frame of a type that this version does not know. */
-        void onUnknownFrame(UnsafeBuffer buffer, int offset, int length) throws BadFrameException;
+        void onUnknownFrame(ByteView buffer, int offset, int length) throws BadFrameException;
 
         /** False once the connection is closing. The remaining bytes are then dropped. */
         boolean wantsMore();
@@ -32,7 +32,7 @@ final class FrameAssembler {
     private final ByteBufAllocator allocator;
     private final Sink sink;
     private final FrameChecksum checksum = new FrameChecksum();
-    private final UnsafeBuffer view = new UnsafeBuffer(0, 0);
+    private final ByteView view = new ByteView();
     private @Nullable ByteBuf partial;
     private int partialLength;
     private int largestFrameLength = FIRST_PARTIAL_BYTES;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.code_intelligence.jazzer.api.FuzzedDataProvider;
 import com.code_intelligence.jazzer.junit.FuzzTest;
+import io.flotilla.buffer.ByteView;
 import io.flotilla.codec.FrameChecksum;
 import io.flotilla.codec.FrameCodec;
 import io.flotilla.codec.FrameType;
@@ -12,7 +13,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.nio.ByteOrder;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
 
 /**
@@ -28,13 +28,13 @@ class AssemblerFuzzTest {
         long bytes;
 
         @Override
-        public void onFrame(FrameType type, UnsafeBuffer buffer, int offset, int length) {
+        public void onFrame(FrameType type, ByteView buffer, int offset, int length) {
             buffer.boundsCheck(offset, length);
             bytes += length;
         }
 
         @Override
-        public void onUnknownFrame(UnsafeBuffer buffer, int offset, int length) {
+        public void onUnknownFrame(ByteView buffer, int offset, int length) {
             buffer.boundsCheck(offset, length);
             bytes += length;
         }
@@ -77,7 +77,7 @@ class AssemblerFuzzTest {
 
     /** Puts the checksums that the frames should have, as far as their lengths lead. */
     static void repair(byte[] all) {
-        UnsafeBuffer buffer = new UnsafeBuffer(all);
+        ByteView buffer = new ByteView(all);
         int at = 0;
         while (all.length - at >= FrameCodec.HEADER_LENGTH) {
             int length = buffer.getInt(at + FrameCodec.LENGTH_OFFSET, ByteOrder.LITTLE_ENDIAN);

@@ -4,6 +4,7 @@ import static io.flotilla.transport.ClientEnd.DEPLOYMENT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.codec.HandshakeCodec;
 import io.flotilla.spi.ClientChannel.Cause;
 import io.flotilla.spi.ClientTransport;
@@ -28,7 +29,6 @@ import java.util.function.Function;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLServerSocket;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -277,7 +277,7 @@ class ClientTlsTest {
     }
 
     private static String text(byte[] refusal) throws Exception {
-        return HandshakeCodec.decodeRefusal(new UnsafeBuffer(refusal), 0, refusal.length)
+        return HandshakeCodec.decodeRefusal(new ByteView(refusal), 0, refusal.length)
                 .text();
     }
 }

@@ -3,6 +3,7 @@ package io.flotilla.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HandshakeCodec;
 import io.flotilla.spi.BadFrameException;
@@ -18,7 +19,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -104,7 +104,7 @@ class DirectMemoryTest {
     private static RawPeer answer(ServerSocket server) throws IOException, BadFrameException {
         RawPeer peer = new RawPeer(server.accept());
         byte[] frame = peer.readFrame();
-        Handshake handshake = HandshakeCodec.decode(new UnsafeBuffer(frame), 0, frame.length);
+        Handshake handshake = HandshakeCodec.decode(new ByteView(frame), 0, frame.length);
         return peer.write(new RecordingListener(DEPLOYMENT, handshake.targetHostId()).handshake("a"));
     }
 

@@ -2,6 +2,7 @@ package io.flotilla.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.codec.FrameType;
 import io.flotilla.spi.BadFrameException;
 import io.flotilla.testkit.TestFrames;
@@ -16,7 +17,6 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /** Frames do not depend on how the bytes are split, and memory is bounded by the bytes received. */
 class FrameAssemblerProperties {
@@ -24,14 +24,14 @@ class FrameAssemblerProperties {
         final List<byte[]> frames = new ArrayList<>();
 
         @Override
-        public void onFrame(FrameType type, UnsafeBuffer buffer, int offset, int length) {
+        public void onFrame(FrameType type, ByteView buffer, int offset, int length) {
             byte[] copy = new byte[length];
             buffer.getBytes(offset, copy);
             frames.add(copy);
         }
 
         @Override
-        public void onUnknownFrame(UnsafeBuffer buffer, int offset, int length) {
+        public void onUnknownFrame(ByteView buffer, int offset, int length) {
             frames.add(new byte[0]);
         }
 

@@ -1,5 +1,6 @@
 package io.flotilla.transport;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.codec.FrameCodec;
 import io.flotilla.codec.FrameType;
 import io.flotilla.codec.HostCodec;
@@ -12,7 +13,6 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /** A raw socket that sends arbitrary bytes. */
 final class RawPeer implements AutoCloseable {
@@ -70,7 +70,7 @@ final class RawPeer implements AutoCloseable {
             byte[] frame = readFrame();
             try {
                 write(Keepalive.of(new RecordingListener("any", "x").handshake("any")));
-                if (!HostCodec.isLiveness(new UnsafeBuffer(frame), 0, frame.length)) {
+                if (!HostCodec.isLiveness(new ByteView(frame), 0, frame.length)) {
                     return frame;
                 }
             } catch (BadFrameException e) {
@@ -103,7 +103,7 @@ final class RawPeer implements AutoCloseable {
     /** A frame's header that claims {@code length} bytes. */
     static byte[] header(FrameType type, int length) {
         byte[] frame = TestFrames.frame(type, new byte[0]);
-        new UnsafeBuffer(frame).putInt(FrameCodec.LENGTH_OFFSET, length, ByteOrder.LITTLE_ENDIAN);
+        new ByteView(frame).putInt(FrameCodec.LENGTH_OFFSET, length, ByteOrder.LITTLE_ENDIAN);
         return frame;
     }
 

@@ -1,6 +1,7 @@
 package io.flotilla.shards;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.buffer.ByteView;
 import io.flotilla.shards.client.Sender;
 import io.flotilla.shards.client.ShardCalls;
 import io.flotilla.shards.events.HandlerSink;
@@ -46,7 +47,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,10 +70,9 @@ public final class InMemoryShards {
 
     @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     private record Entry(long index, long timeMs, int applicationVersion, byte[] payload) implements Command {
-        /** Needs Agrona's JVM flags, so the state machine uses only {@link #copyBytes}. */
         @Override
         public DirectBuffer buffer() {
-            return new UnsafeBuffer(payload);
+            return new ByteView(payload);
         }
 
         @Override

@@ -93,7 +93,6 @@ class OutOfMemoryFlagTest {
                         "-Xmx96m",
                         "-XX:+UseSerialGC",
                         "-XX:TieredStopAtLevel=1",
-                        "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED",
                         "-Dflotilla.exitOnOutOfMemoryError=true",
                         "-Djava.io.tmpdir=" + root,
                         "-cp",

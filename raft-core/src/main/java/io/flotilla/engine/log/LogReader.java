@@ -14,8 +14,8 @@ import io.flotilla.spi.LogDbException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
-import org.agrona.concurrent.ManyToOneConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /** Reads old entries for lagging followers and for replay. Has a dedicated thread, because page faults can block it. */
@@ -31,7 +31,7 @@ public final class LogReader implements EngineAgent {
     private final LogDb store;
     private final Clock clock;
     /** Bounded, because a replica has at most one read in flight per member, and one for itself. */
-    private final ManyToOneConcurrentLinkedQueue<Task> inbox = new ManyToOneConcurrentLinkedQueue<>();
+    private final ConcurrentLinkedQueue<Task> inbox = new ConcurrentLinkedQueue<>();
 
     /**
      * The reads that wait for memory. A step worker has one FIFO queue for its state machines and one for members, so

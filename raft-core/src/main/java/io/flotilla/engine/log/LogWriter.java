@@ -14,9 +14,9 @@ import io.flotilla.spi.StoreFullException;
 import io.flotilla.spi.WriteBatch;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import org.agrona.concurrent.ManyToOneConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,7 +59,7 @@ public final class LogWriter implements EngineAgent {
     private final Companion companion;
     private final Measurements metrics;
     /** Bounded by the limits on the memory of proposals and log entries. */
-    private final ManyToOneConcurrentLinkedQueue<Entry> inbox = new ManyToOneConcurrentLinkedQueue<>();
+    private final ConcurrentLinkedQueue<Entry> inbox = new ConcurrentLinkedQueue<>();
 
     private final List<Entry> taken = new ArrayList<>();
     private final WriteBatch merged = new WriteBatch();

@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.agrona.concurrent.ManyToManyConcurrentArrayQueue;
+import org.jctools.queues.atomic.MpmcAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -70,7 +70,9 @@ public final class TaskPool {
     private final boolean onDemand;
 
     private final Clock clock;
-    private final ManyToManyConcurrentArrayQueue<Runnable> queue = new ManyToManyConcurrentArrayQueue<>(QUEUE_CAPACITY);
+    /** Its relaxed calls do not spin for a thread that was descheduled in the middle of its own. */
+    private final MpmcAtomicArrayQueue<Runnable> queue = new MpmcAtomicArrayQueue<>(QUEUE_CAPACITY);
+
     private final AtomicInteger idle = new AtomicInteger();
     /** Copy on write, under this pool's lock. */
     private volatile ApplyWorker[] workers;
@@ -177,7 +179,7 @@ public final class TaskPool {
     }
 
     private boolean enqueue(Runnable work) {
-        if (stopped || !queue.offer(work)) {
+        if (stopped || !queue.relaxedOffer(work)) {
             return false;
         }
         onQueued();
@@ -189,7 +191,7 @@ public final class TaskPool {
      */
     void offerAll(ArrayDeque<Runnable> batch) {
         int before = batch.size();
-        while (!batch.isEmpty() && !stopped && queue.offer(batch.getFirst())) {
+        while (!batch.isEmpty() && !stopped && queue.relaxedOffer(batch.getFirst())) {
             batch.removeFirst();
         }
         if (batch.size() < before) {
@@ -240,7 +242,7 @@ public final class TaskPool {
     }
 
     private void abandonQueued(FlotillaException cause) {
-        for (Runnable work = queue.poll(); work != null; work = queue.poll()) {
+        for (Runnable work = queue.relaxedPoll(); work != null; work = queue.relaxedPoll()) {
             abandon(work, cause);
         }
     }
@@ -569,7 +571,7 @@ public final class TaskPool {
         private int poll() {
             int done = 0;
             while (done < TASKS_PER_ITERATION && !retired) {
-                Runnable work = slow.isEmpty() ? queue.poll() : takeBesideSlowReplicas();
+                Runnable work = slow.isEmpty() ? queue.relaxedPoll() : takeBesideSlowReplicas();
                 if (work == null) {
                     break;
                 }
@@ -597,7 +599,9 @@ public final class TaskPool {
         /** Sets {@link #current} under the lock, so that no other thread exceeds a limit meanwhile. */
         private @Nullable Runnable takeBesideSlowReplicas() {
             synchronized (TaskPool.this) {
-                Runnable work = stopped ? queue.poll() : slow.next(queue::poll, () -> runningReplicas(any -> true));
+                Runnable work = stopped
+                        ? queue.relaxedPoll()
+                        : slow.next(queue::relaxedPoll, () -> runningReplicas(any -> true));
                 current = work;
                 if (work != null && idle.get() == (isIdle ? 1 : 0) && slow.onLastFreeThread(number, work)) {
                     retire();

@@ -9,8 +9,8 @@ import io.flotilla.request.GroupCallRequest;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.request.Request;
-import org.agrona.concurrent.ManyToOneConcurrentArrayQueue;
-import org.agrona.concurrent.ManyToOneConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import org.jctools.queues.atomic.MpscAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,17 +18,17 @@ import org.jspecify.annotations.Nullable;
  * submissions are answered immediately.
  *
  * <p>Events and control commands are never dropped: they are few, or bounded by the worker's own in-flight work. The
- * frame and request queues are bounded.
+ * frame and request queues are bounded. Their relaxed poll does not spin for a producer that was descheduled while it
+ * added; that producer wakes the worker afterwards.
  */
 public final class Inbox {
     private static final int NETWORK_CAPACITY = 4096;
     private static final long MAX_NETWORK_BYTES = 64L << 20;
     private static final int REQUEST_CAPACITY = 1 << 17;
 
-    private final ManyToOneConcurrentLinkedQueue<WorkerEvent> events = new ManyToOneConcurrentLinkedQueue<>();
-    private final ManyToOneConcurrentLinkedQueue<Control> controls = new ManyToOneConcurrentLinkedQueue<>();
-    private final ManyToOneConcurrentArrayQueue<InboundBatch> network =
-            new ManyToOneConcurrentArrayQueue<>(NETWORK_CAPACITY);
+    private final ConcurrentLinkedQueue<WorkerEvent> events = new ConcurrentLinkedQueue<>();
+    private final ConcurrentLinkedQueue<Control> controls = new ConcurrentLinkedQueue<>();
+    private final MpscAtomicArrayQueue<InboundBatch> network = new MpscAtomicArrayQueue<>(NETWORK_CAPACITY);
     /** The total size of the queued frames, in bytes. */
     private final MemoryBudget networkBytes = new MemoryBudget(MAX_NETWORK_BYTES);
 
@@ -38,8 +38,7 @@ public final class Inbox {
      */
     private final long maxAppendBytes;
 
-    private final ManyToOneConcurrentArrayQueue<Request> requests =
-            new ManyToOneConcurrentArrayQueue<>(REQUEST_CAPACITY);
+    private final MpscAtomicArrayQueue<Request> requests = new MpscAtomicArrayQueue<>(REQUEST_CAPACITY);
 
     /** Proposals and reads are refused while this many requests wait. */
     private volatile int loadLimit = Integer.MAX_VALUE;
@@ -141,7 +140,7 @@ public final class Inbox {
     }
 
     public @Nullable InboundBatch takeFrame() {
-        InboundBatch batch = network.poll();
+        InboundBatch batch = network.relaxedPoll();
         if (batch != null) {
             networkBytes.release(batch.bytes);
         }
@@ -149,7 +148,7 @@ public final class Inbox {
     }
 
     public @Nullable Request takeRequest() {
-        return requests.poll();
+        return requests.relaxedPoll();
     }
 
     /** Refuses proposals and reads while {@code limit} requests wait; {@code Integer.MAX_VALUE} for no such limit. */
@@ -180,7 +179,7 @@ public final class Inbox {
     private void refuseRequests(FlotillaException cause) {
         synchronized (requests) {
             while (!requests.isEmpty()) {
-                Request request = requests.poll();
+                Request request = requests.relaxedPoll();
                 if (request != null) {
                     request.reject(cause);
                 }

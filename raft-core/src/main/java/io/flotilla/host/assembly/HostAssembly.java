@@ -11,7 +11,6 @@ import io.flotilla.config.NodeHostConfig;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.HostNetwork;
 import io.flotilla.engine.runtime.FileDirectoryGuard;
-import io.flotilla.engine.runtime.JvmFlags;
 import io.flotilla.engine.runtime.SplitMixRandom;
 import io.flotilla.engine.runtime.SystemClock;
 import io.flotilla.engine.runtime.TaskLoop;
@@ -188,7 +187,6 @@ public final class HostAssembly {
 
     /** Locks the directory and starts the host. If that fails, nothing is left open. */
     public static HostAssembly open(NodeHostConfig config) {
-        JvmFlags.require();
         DirectoryGuard.Guarded directory = Objects.requireNonNullElseGet(
                         config.directoryGuard(), FileDirectoryGuard::new)
                 .guard(config.directory());

@@ -11,7 +11,6 @@ import io.flotilla.client.Session;
 import io.flotilla.codec.GroupCall;
 import io.flotilla.codec.SessionEntry;
 import io.flotilla.config.ClientConfig;
-import io.flotilla.engine.runtime.JvmFlags;
 import io.flotilla.engine.runtime.SplitMixRandom;
 import io.flotilla.engine.runtime.SystemClock;
 import io.flotilla.engine.runtime.TaskLoop;
@@ -108,7 +107,6 @@ public final class ClientAssembly {
 
     /** Creates the transport, and begins to dial the seeds. */
     public static ClientAssembly open(ClientConfig config) {
-        JvmFlags.require();
         Clock clock = Objects.requireNonNullElseGet(config.clock(), SystemClock::new);
         ClientTransport transport;
         try {

@@ -1,6 +1,7 @@
 package io.flotilla.host.gateway;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.buffer.ByteView;
 import io.flotilla.codec.ClientProtocol;
 import io.flotilla.codec.FrameCodec;
 import io.flotilla.codec.FrameType;
@@ -22,7 +23,6 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -266,7 +266,7 @@ final class GatewayConnection implements ClientChannel.Listener {
     }
 
     private void serve(byte[] frame) {
-        UnsafeBuffer buffer = new UnsafeBuffer(frame);
+        ByteView buffer = new ByteView(frame);
         try {
             if (client == null) {
                 Handshake hello = HandshakeCodec.decode(buffer, 0, frame.length);

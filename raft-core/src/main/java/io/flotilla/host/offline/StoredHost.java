@@ -9,7 +9,6 @@ import io.flotilla.config.NodeHostConfig;
 import io.flotilla.engine.identity.HostIdentity;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.runtime.FileDirectoryGuard;
-import io.flotilla.engine.runtime.JvmFlags;
 import io.flotilla.engine.runtime.SplitMixRandom;
 import io.flotilla.host.replicas.StateDirectories;
 import io.flotilla.model.ReplicaKey;
@@ -64,7 +63,6 @@ public final class StoredHost {
     }
 
     public static StoredHost open(NodeHostConfig config) {
-        JvmFlags.require();
         DirectoryGuard configured = config.directoryGuard();
         DirectoryGuard.Guarded directory =
                 (configured != null ? configured : new FileDirectoryGuard()).guard(config.directory());

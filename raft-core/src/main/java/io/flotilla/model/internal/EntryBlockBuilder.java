@@ -1,10 +1,10 @@
 package io.flotilla.model.internal;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.model.EntryBlock;
 import java.nio.ByteOrder;
 import java.util.List;
 import org.agrona.BitUtil;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * Builds entry blocks. Reusable: {@link #build} copies the entries into an array of the exact size and resets the
@@ -14,7 +14,7 @@ public final class EntryBlockBuilder {
     private static final ByteOrder LE = ByteOrder.LITTLE_ENDIAN;
     private static final int INITIAL_CAPACITY = 4096;
 
-    private final UnsafeBuffer scratch = new UnsafeBuffer(new byte[INITIAL_CAPACITY]);
+    private final ByteView scratch = new ByteView(new byte[INITIAL_CAPACITY]);
     private int length;
     private int entryCount;
 
@@ -68,7 +68,7 @@ public final class EntryBlockBuilder {
             length += EntryBlock.ENTRY_HEADER_LENGTH + payloads.get(i).length;
         }
         byte[] bytes = new byte[length];
-        UnsafeBuffer buffer = new UnsafeBuffer(bytes);
+        ByteView buffer = new ByteView(bytes);
         int at = EntryBlock.HEADER_LENGTH;
         for (int i = 0; i < payloads.size(); i++) {
             byte[] payload = payloads.get(i);
@@ -95,7 +95,7 @@ public final class EntryBlockBuilder {
 
     static EntryBlock withHeader(byte[] bytes, long firstIndex, int count, long term, long groupUid) {
         int size = bytes.length - EntryBlock.HEADER_LENGTH;
-        UnsafeBuffer buffer = new UnsafeBuffer(bytes);
+        ByteView buffer = new ByteView(bytes);
         buffer.putByte(EntryBlock.VERSION_OFFSET, (byte) EntryBlock.VERSION);
         buffer.putInt(EntryBlock.LENGTH_OFFSET, bytes.length, LE);
         buffer.putInt(EntryBlock.UNCOMPRESSED_LENGTH_OFFSET, size, LE);

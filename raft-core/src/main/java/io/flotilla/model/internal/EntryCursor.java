@@ -1,9 +1,9 @@
 package io.flotilla.model.internal;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.model.EntryBlock;
 import java.nio.ByteOrder;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * A reusable cursor over the entries of a block. It trusts entry lengths, which were verified when the block was
@@ -12,7 +12,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 public final class EntryCursor {
     private static final byte[] NO_BYTES = {};
 
-    private final UnsafeBuffer buffer = new UnsafeBuffer(0, 0);
+    private final ByteView buffer = new ByteView();
     private int position;
     private int end;
     private long index;

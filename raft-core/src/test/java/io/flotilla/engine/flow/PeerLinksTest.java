@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.Problem;
 import io.flotilla.ProblemKind;
+import io.flotilla.buffer.ByteView;
 import io.flotilla.codec.FrameCodec;
 import io.flotilla.codec.FrameType;
 import io.flotilla.codec.Receipt;
@@ -17,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -66,13 +66,13 @@ class PeerLinksTest {
 
     private Receipt.Request lastRequest() throws BadFrameException {
         byte[] bytes = Objects.requireNonNull(requests.get("b"));
-        return Receipt.Request.decode(new UnsafeBuffer(bytes), 0, bytes.length);
+        return Receipt.Request.decode(new ByteView(bytes), 0, bytes.length);
     }
 
     private void confirm(Receipt.Request request, long windowBytes) throws BadFrameException {
         nowNs += MS;
         byte[] bytes = TestFrames.bytes(new Receipt(request, nowNs, windowBytes).encode());
-        links.onFrame("b", FrameType.RECEIPT, new UnsafeBuffer(bytes), 0, bytes.length);
+        links.onFrame("b", FrameType.RECEIPT, new ByteView(bytes), 0, bytes.length);
     }
 
     @Test
@@ -119,7 +119,7 @@ class PeerLinksTest {
 
     @Test
     void aPeerThatExceedsItsWindowIsRejectedAndReported() throws BadFrameException {
-        UnsafeBuffer frame = new UnsafeBuffer(new byte[1 << 20]);
+        ByteView frame = new ByteView(new byte[1 << 20]);
         for (int i = 0; i < 8; i++) {
             links.onFrame("b", FrameType.MESSAGES, frame, 0, frame.capacity());
         }

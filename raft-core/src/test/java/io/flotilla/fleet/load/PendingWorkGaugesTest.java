@@ -8,6 +8,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
+import io.flotilla.buffer.ByteView;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
@@ -21,7 +22,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -107,7 +107,7 @@ class PendingWorkGaugesTest {
         Fleet sim = Fleet.ready(97, 1);
         isAtRest(sim);
         NodeHost host = sim.host(1);
-        UnsafeBuffer buffer = new UnsafeBuffer(new byte[16]);
+        ByteView buffer = new ByteView(new byte[16]);
         assertThatThrownBy(() -> host.propose(1, buffer, 8, 9, LONG, Routing.FORWARD))
                 .isInstanceOf(IndexOutOfBoundsException.class);
         assertThat(of(host)).isEmpty();

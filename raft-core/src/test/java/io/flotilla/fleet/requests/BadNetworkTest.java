@@ -6,6 +6,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
+import io.flotilla.buffer.ByteView;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
@@ -16,7 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 
 /** Whole hosts where frames vanish, connections break and time jumps. */
@@ -125,7 +125,7 @@ class BadNetworkTest {
         sim.stage.setCut("h" + asker, "h" + leader, true);
         CompletableFuture<ProposalResult> patient = sim.propose(asker, 1, "waits");
         CompletableFuture<ProposalResult> forwarded =
-                sim.host(asker).propose(1, new UnsafeBuffer(new byte[1]), 0, 1, Fleet.MEDIUM, Routing.FORWARD_OR_FAIL);
+                sim.host(asker).propose(1, new ByteView(new byte[1]), 0, 1, Fleet.MEDIUM, Routing.FORWARD_OR_FAIL);
         sim.stage.runFor(10);
         assertThat(forwarded).isCompletedExceptionally();
         assertThat(sim.failure(forwarded))

@@ -6,6 +6,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
+import io.flotilla.buffer.ByteView;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.SoloHost;
@@ -14,7 +15,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 
 /** A request that arrives before there is a leader waits for one, and runs only once. */
@@ -63,7 +63,7 @@ class DeferredRequestTest {
         NodeHost host = sim.startHost(1, CounterMachine.factory());
         for (Routing routing : List.of(Routing.FORWARD_OR_FAIL, Routing.LOCAL_ONLY)) {
             CompletableFuture<ProposalResult> refused =
-                    host.propose(1, new UnsafeBuffer(new byte[1]), 0, 1, TIMEOUT, routing);
+                    host.propose(1, new ByteView(new byte[1]), 0, 1, TIMEOUT, routing);
             sim.stage.runFor(50);
             assertThat(refused).isDone();
             assertThat(sim.failure(refused)).isInstanceOf(FlotillaException.NoLeader.class);

@@ -7,6 +7,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
+import io.flotilla.buffer.ByteView;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.sim.Stage;
@@ -15,7 +16,6 @@ import io.flotilla.testkit.InMemoryDisk;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 
 /** A host without a replica of a group passes proposals on to one that has it. */
@@ -33,7 +33,7 @@ class RemoteProposalTest {
     }
 
     private static CompletableFuture<ProposalResult> propose(NodeHost host, long group, Routing routing) {
-        return host.propose(group, new UnsafeBuffer(new byte[] {1}), 0, 1, Fleet.MEDIUM, routing);
+        return host.propose(group, new ByteView(new byte[] {1}), 0, 1, Fleet.MEDIUM, routing);
     }
 
     @Test

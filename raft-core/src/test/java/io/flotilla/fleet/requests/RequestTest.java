@@ -9,6 +9,7 @@ import io.flotilla.Outcome;
 import io.flotilla.ProblemKind;
 import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
+import io.flotilla.buffer.ByteView;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.Limits;
@@ -20,12 +21,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 
 /** The results that callers get, and their timing. */
 class RequestTest {
-    private static final UnsafeBuffer BYTES = new UnsafeBuffer(new byte[16]);
+    private static final ByteView BYTES = new ByteView(new byte[16]);
 
     @Test
     void aProposalThatMustStayLocalNamesTheLeader() {

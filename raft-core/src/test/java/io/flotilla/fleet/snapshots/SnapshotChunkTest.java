@@ -2,6 +2,7 @@ package io.flotilla.fleet.snapshots;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.codec.FrameType;
 import io.flotilla.codec.FrameWriter;
 import io.flotilla.codec.GroupUid;
@@ -18,7 +19,6 @@ import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.testkit.RecordingListener;
 import java.util.ArrayList;
 import java.util.List;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 
 /** Tests a host's responses to requests for snapshot chunks. The test acts as the requesting host. */
@@ -52,7 +52,7 @@ class SnapshotChunkTest {
             byte[] frame = received.frame();
             try {
                 if (frame[io.flotilla.codec.FrameCodec.TYPE_OFFSET] == FrameType.RESPONSE.code()) {
-                    RequestCodec.decodeResponses(new UnsafeBuffer(frame), 0, frame.length, answers::add);
+                    RequestCodec.decodeResponses(new ByteView(frame), 0, frame.length, answers::add);
                 }
             } catch (io.flotilla.spi.BadFrameException e) {
                 throw new AssertionError(e);

@@ -5,8 +5,8 @@ import static io.flotilla.sim.check.FactsDriver.empty;
 import static io.flotilla.sim.check.FactsDriver.hashOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.buffer.ByteView;
 import java.util.Arrays;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 
 /** Two {@link Chain}s disagree from the first entry in which their logs differ. */
@@ -86,13 +86,13 @@ class ChainTest {
     void hashDependsOnLengthAndEveryByte() {
         for (int length = 0; length <= 17; length++) {
             byte[] bytes = new byte[length];
-            long hash = Chain.hashOf(new UnsafeBuffer(bytes), 0, length);
+            long hash = Chain.hashOf(new ByteView(bytes), 0, length);
             assertThat(hash).isNotZero();
-            assertThat(hash).isNotEqualTo(Chain.hashOf(new UnsafeBuffer(new byte[length + 1]), 0, length + 1));
+            assertThat(hash).isNotEqualTo(Chain.hashOf(new ByteView(new byte[length + 1]), 0, length + 1));
             for (int i = 0; i < length; i++) {
                 byte[] other = bytes.clone();
                 other[i] = 1;
-                assertThat(Chain.hashOf(new UnsafeBuffer(other), 0, length)).isNotEqualTo(hash);
+                assertThat(Chain.hashOf(new ByteView(other), 0, length)).isNotEqualTo(hash);
             }
         }
     }
@@ -101,6 +101,6 @@ class ChainTest {
     void onlyTheBytesOfTheCommandCount() {
         byte[] around = {9, 1, 2, 3, 4, 5, 6, 7, 8, 0, 9};
         byte[] alone = {1, 2, 3, 4, 5, 6, 7, 8, 0};
-        assertThat(Chain.hashOf(new UnsafeBuffer(around), 1, 9)).isEqualTo(Chain.hashOf(new UnsafeBuffer(alone), 0, 9));
+        assertThat(Chain.hashOf(new ByteView(around), 1, 9)).isEqualTo(Chain.hashOf(new ByteView(alone), 0, 9));
     }
 }

@@ -2,6 +2,7 @@ package io.flotilla.sim.check;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.codec.FrameType;
 import io.flotilla.codec.FrameWriter;
 import io.flotilla.codec.HostRequest;
@@ -26,7 +27,6 @@ import io.flotilla.spi.WriteBatch;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.TreeMap;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.jspecify.annotations.Nullable;
 
@@ -170,7 +170,7 @@ final class FactsDriver {
             System.arraycopy(parts.array(i), parts.offset(i), frame, at, parts.length(i));
             at += parts.length(i);
         }
-        facts.onFrame(hostOf(fromHostOf), 0, new UnsafeBuffer(frame), frame.length);
+        facts.onFrame(hostOf(fromHostOf), 0, new ByteView(frame), frame.length);
     }
 
     /** A leader announces its commit index. */
@@ -237,7 +237,7 @@ final class FactsDriver {
 
     static long hashOf(String command) {
         byte[] bytes = command.getBytes(StandardCharsets.UTF_8);
-        return Chain.hashOf(new UnsafeBuffer(bytes), 0, bytes.length);
+        return Chain.hashOf(new ByteView(bytes), 0, bytes.length);
     }
 
     /** Asserts that the action violates the invariant, with a message that contains the given text. */

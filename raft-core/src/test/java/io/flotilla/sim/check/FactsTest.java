@@ -7,6 +7,7 @@ import static io.flotilla.sim.check.FactsDriver.commands;
 import static io.flotilla.sim.check.FactsDriver.hashOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.codec.FrameType;
 import io.flotilla.model.internal.Message;
 import io.flotilla.sim.Setting;
@@ -14,7 +15,6 @@ import io.flotilla.sim.Shape;
 import io.flotilla.sim.World;
 import io.flotilla.testkit.TestFrames;
 import java.util.List;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 
 /** The bookkeeping of {@link Facts} that no single checker covers. */
@@ -23,7 +23,7 @@ class FactsTest {
 
     private static void hears(FactsDriver tap, FrameType type) {
         byte[] frame = TestFrames.frame(type, new byte[] {1, 2, 3, 4, 5});
-        tap.facts.onFrame(tap.world.hosts().get(0), 1, new UnsafeBuffer(frame), frame.length);
+        tap.facts.onFrame(tap.world.hosts().get(0), 1, new ByteView(frame), frame.length);
     }
 
     @Test

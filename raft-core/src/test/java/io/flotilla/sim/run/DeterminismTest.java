@@ -66,12 +66,7 @@ class DeterminismTest {
 
     private static List<String> inProcess(String javaHome) throws Exception {
         List<String> command = new ArrayList<>(List.of(
-                javaHome + "/bin/java",
-                "-cp",
-                System.getProperty("java.class.path"),
-                "--add-opens",
-                "java.base/jdk.internal.misc=ALL-UNNAMED",
-                DeterminismTest.class.getName()));
+                javaHome + "/bin/java", "-cp", System.getProperty("java.class.path"), DeterminismTest.class.getName()));
         Process process = new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();

@@ -1,5 +1,6 @@
 package io.flotilla.sim;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.codec.FrameChecksum;
 import io.flotilla.codec.FrameCodec;
 import io.flotilla.codec.FrameType;
@@ -22,7 +23,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** The simulated transport of one process. */
@@ -37,7 +37,7 @@ final class Endpoint implements Transport {
     private final Network network;
     private final SimHost host;
     private final Lane[] lanes;
-    private final UnsafeBuffer scratch = new UnsafeBuffer(0, 0);
+    private final ByteView scratch = new ByteView();
     private final FrameChecksum checksum = new FrameChecksum();
     private @Nullable TransportListener listener;
     private @Nullable ClientAcceptor clientAcceptor;
@@ -495,7 +495,7 @@ final class Endpoint implements Transport {
      */
     private @Nullable HandshakeRefusedException checkHandshake(
             Endpoint from, byte[] handshake, @Nullable String called, boolean wrongHost) {
-        UnsafeBuffer frame = new UnsafeBuffer(handshake);
+        ByteView frame = new ByteView(handshake);
         try {
             requireListener().accept(frame, 0, handshake.length, called, null);
         } catch (HandshakeRefusedException e) {

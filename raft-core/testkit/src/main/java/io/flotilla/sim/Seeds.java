@@ -1,6 +1,5 @@
 package io.flotilla.sim;
 
-import io.flotilla.engine.runtime.JvmFlags;
 import io.flotilla.sim.run.Replay;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -49,7 +48,6 @@ public final class Seeds {
      */
     public Campaign.Result run(long first, long count, int threads)
             throws InterruptedException, IOException, ScenarioFile.BadScenarioException {
-        JvmFlags.require(); // otherwise the first seed would be reported as the cause
         Scenario named = named();
         try (Quiet quiet = new Quiet()) {
             if (named != null) {

@@ -1,5 +1,6 @@
 package io.flotilla.sim;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.codec.FrameChecksum;
 import io.flotilla.codec.FrameCodec;
 import io.flotilla.spi.BadFrameException;
@@ -8,7 +9,6 @@ import io.flotilla.spi.FrameParts;
 import io.flotilla.testkit.TestFrames;
 import java.util.ArrayDeque;
 import java.util.function.BooleanSupplier;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -163,7 +163,7 @@ final class SimChannel implements ClientChannel {
         if (bytes.length == 0) {
             end("closed by the other side");
         } else if (!closed && listener != null) {
-            UnsafeBuffer frame = new UnsafeBuffer(bytes);
+            ByteView frame = new ByteView(bytes);
             try {
                 FrameCodec.checkFrame(frame, 0, bytes.length, new FrameChecksum());
                 world.note(frame.getInt(FrameCodec.CRC_OFFSET));

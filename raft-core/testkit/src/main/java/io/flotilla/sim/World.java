@@ -1,6 +1,6 @@
 package io.flotilla.sim;
 
-import io.flotilla.engine.runtime.JvmFlags;
+import io.flotilla.buffer.ByteView;
 import io.flotilla.sim.check.Checkers;
 import io.flotilla.sim.check.Facts;
 import io.flotilla.sim.check.Invariant;
@@ -11,7 +11,6 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,7 +59,6 @@ public final class World {
     }
 
     private World(Scenario scenario, Setup setup, boolean scripted) {
-        JvmFlags.require();
         this.scripted = scripted;
         this.scenario = scenario;
         this.numbers = new SeededNumbers(scenario.seed());
@@ -94,7 +92,7 @@ public final class World {
     }
 
     /** Shows the checkers a frame that {@code from} sends to the host with index {@code to}. */
-    void onFrameSent(SimHost from, int to, UnsafeBuffer frame, int length) {
+    void onFrameSent(SimHost from, int to, ByteView frame, int length) {
         if (!impersonated.get(from.index())) {
             facts.onFrame(from, to, frame, length);
         }

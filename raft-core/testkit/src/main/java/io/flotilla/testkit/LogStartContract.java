@@ -12,7 +12,6 @@ import static io.flotilla.testkit.Logs.uid;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.flotilla.engine.runtime.JvmFlags;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.HardState;
 import io.flotilla.model.LogStart;
@@ -26,7 +25,6 @@ import io.flotilla.spi.WriteBatch;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -45,11 +43,6 @@ abstract class LogStartContract {
      * Opens this test's store, which is empty the first time and keeps its data afterwards. It is not open elsewhere.
      */
     protected abstract LogDb open() throws LogDbException;
-
-    @BeforeEach
-    void requireJvmFlag() {
-        JvmFlags.require();
-    }
 
     @AfterEach
     void closeTheStore() throws LogDbException {

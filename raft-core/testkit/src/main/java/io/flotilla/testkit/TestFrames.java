@@ -1,11 +1,11 @@
 package io.flotilla.testkit;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.codec.FrameChecksum;
 import io.flotilla.codec.FrameCodec;
 import io.flotilla.codec.FrameType;
 import io.flotilla.spi.FrameParts;
 import java.nio.ByteOrder;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * Frames with any payload, for tests of transports, which do not look inside.
@@ -24,7 +24,7 @@ public final class TestFrames {
     /** A whole frame of any type. */
     public static byte[] frame(int typeCode, byte[] payload) {
         byte[] bytes = new byte[FrameCodec.HEADER_LENGTH + payload.length];
-        UnsafeBuffer frame = new UnsafeBuffer(bytes);
+        ByteView frame = new ByteView(bytes);
         frame.putInt(FrameCodec.LENGTH_OFFSET, bytes.length, ByteOrder.LITTLE_ENDIAN);
         frame.putByte(FrameCodec.VERSION_OFFSET, (byte) FrameCodec.VERSION);
         frame.putByte(FrameCodec.TYPE_OFFSET, (byte) typeCode);
@@ -65,7 +65,7 @@ public final class TestFrames {
     /** The frame cut into pieces of {@code pieceBytes}. */
     public static FrameParts parts(byte[] frame, int pieceBytes) {
         FrameParts parts = new FrameParts();
-        FrameType type = FrameCodec.type(new UnsafeBuffer(frame), 0);
+        FrameType type = FrameCodec.type(new ByteView(frame), 0);
         parts.reset(type != null && type.isControl());
         for (int at = 0; at < frame.length; at += pieceBytes) {
             parts.add(frame, at, Math.min(pieceBytes, frame.length - at));

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.codec.FrameType;
 import io.flotilla.config.Limits;
-import io.flotilla.engine.runtime.JvmFlags;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.Transport;
 import io.flotilla.spi.Transport.ConnectionInfo;
@@ -19,7 +18,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -44,11 +42,6 @@ public abstract class TransportContract {
 
     /** Returns when the condition holds, and fails with {@code what} after a timeout. */
     protected abstract void await(String what, BooleanSupplier condition);
-
-    @BeforeEach
-    void requireJvmFlag() {
-        JvmFlags.require();
-    }
 
     @AfterEach
     void closeAll() {

@@ -1,17 +1,16 @@
 package io.flotilla.logdb.internal;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.statemachine.directory.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.agrona.DirectBuffer;
-import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 import org.lmdbjava.Cursor;
 import org.lmdbjava.Dbi;
 import org.lmdbjava.DbiFlags;
-import org.lmdbjava.DirectBufferProxy;
 import org.lmdbjava.Env;
 import org.lmdbjava.EnvFlags;
 import org.lmdbjava.LmdbException;
@@ -61,7 +60,7 @@ public final class LmdbCompaction {
     }
 
     private static Env<DirectBuffer> open(Path file, long mapBytes, int databases, EnvFlags mode) {
-        return Env.builder(DirectBufferProxy.PROXY_DB)
+        return Env.builder(ByteViewProxy.INSTANCE)
                 .mapSize(mapBytes)
                 .maxDbs(databases)
                 .filePermissions(FILE_MODE)
@@ -83,7 +82,7 @@ public final class LmdbCompaction {
                 try (Txn<DirectBuffer> write = target.txnWrite()) {
                     for (long bytes = 0; more && bytes < TRANSACTION_BYTES; more = cursor.next()) {
                         DirectBuffer value = cursor.val();
-                        ((MutableDirectBuffer) to.reserve(write, cursor.key(), value.capacity(), PutFlags.MDB_APPEND))
+                        ((ByteView) to.reserve(write, cursor.key(), value.capacity(), PutFlags.MDB_APPEND))
                                 .putBytes(0, value, 0, value.capacity());
                         bytes += (long) cursor.key().capacity() + value.capacity();
                     }

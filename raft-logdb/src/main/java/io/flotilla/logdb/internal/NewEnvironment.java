@@ -9,7 +9,6 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import org.agrona.DirectBuffer;
-import org.lmdbjava.DirectBufferProxy;
 import org.lmdbjava.Env;
 import org.lmdbjava.EnvFlags;
 
@@ -48,7 +47,7 @@ public final class NewEnvironment {
         InPlaceWrites.enable(directory);
         Path unfinished = directory.resolve(UNFINISHED);
         Files.deleteIfExists(unfinished);
-        try (Env<DirectBuffer> env = Env.builder(DirectBufferProxy.PROXY_DB)
+        try (Env<DirectBuffer> env = Env.builder(ByteViewProxy.INSTANCE)
                 .mapSize(MAP_BYTES)
                 .filePermissions(mode)
                 .flags(EnvFlags.MDB_NOSUBDIR, EnvFlags.MDB_NOLOCK)

@@ -10,7 +10,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Set;
 import org.agrona.DirectBuffer;
-import org.lmdbjava.DirectBufferProxy;
 import org.lmdbjava.Env;
 import org.lmdbjava.EnvFlags;
 import org.lmdbjava.LmdbNativeException;
@@ -111,7 +110,7 @@ public final class ReaderSlots {
      * environment.
      */
     private static void clearDeadReaders(Path directory) throws IOException {
-        try (Env<DirectBuffer> env = Env.builder(DirectBufferProxy.PROXY_DB)
+        try (Env<DirectBuffer> env = Env.builder(ByteViewProxy.INSTANCE)
                 .flags(EnvFlags.MDB_RDONLY_ENV, EnvFlags.MDB_NOTLS)
                 .open(directory)) {
             env.readerCheck();

@@ -2,12 +2,11 @@ package io.flotilla.logdb.journal;
 
 import static io.flotilla.logdb.store.JournalLayout.LE;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.logdb.store.JournalLayout;
 import io.flotilla.logdb.store.OrderedStore;
 import io.flotilla.spi.LogDbException;
 import java.util.Arrays;
-import org.agrona.MutableDirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes the chunks of a write plan directly into the store's buffers. Owned by the writer thread. */
@@ -15,14 +14,14 @@ final class ChunkWriter {
     private static final int INITIAL_HEAD = 16 * 1024;
 
     private final OrderedStore store;
-    private final UnsafeBuffer head = new UnsafeBuffer(new byte[INITIAL_HEAD]);
-    private final MutableDirectBuffer key;
+    private final ByteView head = new ByteView(new byte[INITIAL_HEAD]);
+    private final ByteView key;
 
     /**
      * @param store provides the size of values on disk
      * @param key a scratch buffer for keys, in memory that the store accepts
      */
-    ChunkWriter(OrderedStore store, MutableDirectBuffer key) {
+    ChunkWriter(OrderedStore store, ByteView key) {
         this.store = store;
         this.key = key;
     }
@@ -105,7 +104,7 @@ final class ChunkWriter {
             OrderedStore.Write txn, WritePlan plan, int from, int to, long sequence, int length, int headLength)
             throws LogDbException {
         JournalLayout.chunkKey(key, sequence);
-        MutableDirectBuffer value = txn.append(key, JournalLayout.CHUNK_KEY_LENGTH, length);
+        ByteView value = txn.append(key, JournalLayout.CHUNK_KEY_LENGTH, length);
         value.putBytes(0, head, 0, headLength);
         int at = headLength;
         for (int i = from; i < to; i++) {
@@ -125,7 +124,7 @@ final class ChunkWriter {
         byte[] bytes = bytesOf(record.bytes);
         record.offset = headLength;
         JournalLayout.chunkKey(key, sequence);
-        MutableDirectBuffer value = txn.append(key, JournalLayout.CHUNK_KEY_LENGTH, JournalLayout.MAX_VALUE_LENGTH);
+        ByteView value = txn.append(key, JournalLayout.CHUNK_KEY_LENGTH, JournalLayout.MAX_VALUE_LENGTH);
         value.putBytes(0, head, 0, headLength);
         int done = JournalLayout.MAX_VALUE_LENGTH - headLength;
         value.putBytes(headLength, bytes, record.bytesOffset, done);

@@ -1,5 +1,6 @@
 package io.flotilla.logdb.journal;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.logdb.store.JournalLayout;
 import io.flotilla.logdb.store.OrderedStore;
 import io.flotilla.model.CorruptBlockException;
@@ -7,7 +8,6 @@ import io.flotilla.model.EntryBlock;
 import io.flotilla.spi.LogDbException;
 import java.util.ArrayList;
 import java.util.List;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,7 +33,7 @@ public final class Compactor {
     private final ChunkTable chunks;
     private final ChunkReader reader;
     private final Effort effort;
-    private final UnsafeBuffer scratch = new UnsafeBuffer(0, 0);
+    private final ByteView scratch = new ByteView();
     private final DirectoryRecord record = new DirectoryRecord();
     private final List<Chunk> chosen = new ArrayList<>();
     private final List<ReplicaLog> movedSummaries = new ArrayList<>();

@@ -1,5 +1,6 @@
 package io.flotilla.logdb.journal;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.logdb.store.JournalLayout;
 import io.flotilla.logdb.store.OrderedStore;
 import io.flotilla.logdb.store.StoreHeader;
@@ -16,9 +17,8 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.SortedMap;
+import java.util.concurrent.ArrayBlockingQueue;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.ManyToManyConcurrentArrayQueue;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,7 +52,7 @@ final class Journal {
     private static final int MAX_IDLE_READERS = 16;
 
     private final OrderedStore store;
-    private final UnsafeBuffer key = newKey();
+    private final ByteView key = newKey();
     private final GroupIndex index = new GroupIndex();
     private final ChunkTable chunks = new ChunkTable();
     private final WritePlan plan = new WritePlan(index);
@@ -60,8 +60,7 @@ final class Journal {
     private final Compactor compactor;
 
     /** A pool of idle readers. If it is full, a returned reader is discarded. */
-    private final ManyToManyConcurrentArrayQueue<ChunkReader> idleReaders =
-            new ManyToManyConcurrentArrayQueue<>(MAX_IDLE_READERS);
+    private final ArrayBlockingQueue<ChunkReader> idleReaders = new ArrayBlockingQueue<>(MAX_IDLE_READERS);
 
     private final StateRecord state = new StateRecord();
     private final StoreChecksum sum;
@@ -415,7 +414,7 @@ final class Journal {
     }
 
     /** A scratch buffer for keys, in direct memory as LMDB requires. */
-    private static UnsafeBuffer newKey() {
-        return new UnsafeBuffer(ByteBuffer.allocateDirect(JournalLayout.MAX_KEY_LENGTH + 1));
+    private static ByteView newKey() {
+        return new ByteView(ByteBuffer.allocateDirect(JournalLayout.MAX_KEY_LENGTH + 1));
     }
 }

@@ -2,6 +2,7 @@ package io.flotilla.logdb.journal;
 
 import static io.flotilla.logdb.store.JournalLayout.LE;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.logdb.store.JournalLayout;
 import io.flotilla.logdb.store.OrderedStore;
 import io.flotilla.spi.LogDbException;
@@ -12,22 +13,20 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.zip.CRC32C;
 import org.agrona.DirectBuffer;
-import org.agrona.MutableDirectBuffer;
 
 /** Reads and writes metadata records: named byte arrays, each stored as one checksummed value. */
 final class MetadataRecords {
     private MetadataRecords() {}
 
     /** Refuses keys that are too long. */
-    static void checkKeyLengths(MutableDirectBuffer key, List<WriteBatch.RecordWrite> writes) {
+    static void checkKeyLengths(ByteView key, List<WriteBatch.RecordWrite> writes) {
         for (int i = 0; i < writes.size(); i++) {
             JournalLayout.metadataKey(key, writes.get(i).key());
         }
     }
 
     /** Applies the record writes and deletions in order. */
-    static void write(
-            OrderedStore.Write txn, MutableDirectBuffer key, List<WriteBatch.RecordWrite> writes, StoreChecksum sum)
+    static void write(OrderedStore.Write txn, ByteView key, List<WriteBatch.RecordWrite> writes, StoreChecksum sum)
             throws LogDbException {
         for (int i = 0; i < writes.size(); i++) {
             WriteBatch.RecordWrite write = writes.get(i);
@@ -38,7 +37,7 @@ final class MetadataRecords {
                 txn.delete(key, keyLength);
             } else {
                 byte[] name = write.key().getBytes(StandardCharsets.UTF_8);
-                MutableDirectBuffer value = txn.put(key, keyLength, JournalLayout.METADATA_CONTENT + content.length);
+                ByteView value = txn.put(key, keyLength, JournalLayout.METADATA_CONTENT + content.length);
                 int crc = crc(name, content);
                 value.putInt(0, crc, LE);
                 sum.add(JournalLayout.METADATA_KEY, crc);
@@ -48,8 +47,7 @@ final class MetadataRecords {
     }
 
     /** Returns the records among {@code names} that exist. */
-    static SortedMap<String, byte[]> read(
-            OrderedStore.Read txn, MutableDirectBuffer key, List<String> names, String storeName)
+    static SortedMap<String, byte[]> read(OrderedStore.Read txn, ByteView key, List<String> names, String storeName)
             throws LogDbException {
         TreeMap<String, byte[]> found = new TreeMap<>();
         for (String name : names) {

@@ -2,6 +2,7 @@ package io.flotilla.logdb.journal;
 
 import static io.flotilla.logdb.store.JournalLayout.LE;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.logdb.store.JournalLayout;
 import io.flotilla.logdb.store.OrderedStore;
 import io.flotilla.model.ReplicaKey;
@@ -17,7 +18,6 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * Rebuilds the journal's in-memory state from all keys, replica states and chunk headers, without reading blocks.
@@ -57,7 +57,7 @@ final class Recovery {
     private final GroupIndex index;
     private final ChunkTable chunks;
     private final ChunkReader reader;
-    private final UnsafeBuffer key;
+    private final ByteView key;
 
     /** The checksum of the values scanned so far. */
     private final StoreChecksum sum = new StoreChecksum(0);
@@ -77,7 +77,7 @@ final class Recovery {
     /** The number of continuation values still expected for the last chunk. */
     private int continuations;
 
-    Recovery(OrderedStore store, GroupIndex index, ChunkTable chunks, UnsafeBuffer key) {
+    Recovery(OrderedStore store, GroupIndex index, ChunkTable chunks, ByteView key) {
         this.store = store;
         this.index = index;
         this.chunks = chunks;

@@ -2,15 +2,14 @@ package io.flotilla.logdb.journal;
 
 import static io.flotilla.logdb.store.JournalLayout.LE;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.logdb.store.JournalLayout;
 import java.util.zip.CRC32C;
 import org.agrona.DirectBuffer;
-import org.agrona.MutableDirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /** The value under a replica's state key: term, vote and log summary. Mutable and reused. */
 final class StateRecord {
-    private final UnsafeBuffer bytes = new UnsafeBuffer(new byte[JournalLayout.STATE_LENGTH]);
+    private final ByteView bytes = new ByteView(new byte[JournalLayout.STATE_LENGTH]);
     private long groupId;
     private long replicaId;
     boolean removed;
@@ -58,7 +57,7 @@ final class StateRecord {
      * Writes this record into {@code to}, which has {@link JournalLayout#STATE_LENGTH} bytes. Returns the record's
      * checksum.
      */
-    int encode(MutableDirectBuffer to) {
+    int encode(ByteView to) {
         bytes.putInt(0, JournalLayout.VALUE_VERSION, LE);
         bytes.putByte(JournalLayout.STATE_FLAGS, removed ? JournalLayout.STATE_FLAG_REMOVED : 0);
         bytes.putLong(JournalLayout.STATE_UID, groupUid, LE);
@@ -83,7 +82,7 @@ final class StateRecord {
         if (from.capacity() != JournalLayout.STATE_LENGTH) {
             return "expected " + JournalLayout.STATE_LENGTH + " bytes, found " + from.capacity();
         }
-        from.getBytes(0, bytes, 0, JournalLayout.STATE_LENGTH);
+        bytes.putBytes(0, from, 0, JournalLayout.STATE_LENGTH);
         int stored = bytes.getInt(JournalLayout.STATE_CRC, LE);
         if (stored != crc()) {
             return "expected checksum " + Integer.toHexString(crc()) + ", found " + Integer.toHexString(stored);
@@ -107,7 +106,7 @@ final class StateRecord {
     /** The checksum includes the key, to detect a state that is stored under another replica's key. */
     static int crc(byte[] state, long groupId, long replicaId) {
         byte[] key = new byte[JournalLayout.STATE_KEY_LENGTH];
-        JournalLayout.stateKey(new UnsafeBuffer(key), groupId, replicaId);
+        JournalLayout.stateKey(new ByteView(key), groupId, replicaId);
         CRC32C crc = new CRC32C();
         crc.update(key, 0, key.length);
         JournalLayout.crcAround(crc, state, JournalLayout.STATE_CRC, JournalLayout.STATE_LENGTH);

@@ -1,9 +1,9 @@
 package io.flotilla.logdb.store;
 
+import io.flotilla.buffer.ByteView;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32C;
-import org.agrona.MutableDirectBuffer;
 
 /**
  * The byte layout of format version 4; see {@code FORMAT.md}. Numbers are little endian in values and big endian in
@@ -158,7 +158,7 @@ public final class JournalLayout {
     private JournalLayout() {}
 
     /** Writes the key of the chunk or continuation {@code sequence}. */
-    public static void chunkKey(MutableDirectBuffer key, long sequence) {
+    public static void chunkKey(ByteView key, long sequence) {
         key.putLong(0, (long) CHUNK_KEY << 56 | sequence, ByteOrder.BIG_ENDIAN);
     }
 
@@ -168,14 +168,14 @@ public final class JournalLayout {
     }
 
     /** Writes the key of a replica's state. */
-    public static void stateKey(MutableDirectBuffer key, long groupId, long replicaId) {
+    public static void stateKey(ByteView key, long groupId, long replicaId) {
         key.putByte(0, STATE_KEY);
         key.putLong(1, groupId, ByteOrder.BIG_ENDIAN);
         key.putLong(9, replicaId, ByteOrder.BIG_ENDIAN);
     }
 
     /** Writes the key of a metadata record and returns its length. */
-    public static int metadataKey(MutableDirectBuffer key, String name) {
+    public static int metadataKey(ByteView key, String name) {
         byte[] bytes = name.getBytes(StandardCharsets.UTF_8);
         if (bytes.length >= MAX_KEY_LENGTH) {
             throw new IllegalArgumentException(

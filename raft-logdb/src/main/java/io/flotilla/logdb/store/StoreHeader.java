@@ -2,12 +2,11 @@ package io.flotilla.logdb.store;
 
 import static io.flotilla.logdb.store.JournalLayout.LE;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.LogDbException.Reason;
 import java.util.zip.CRC32C;
 import org.agrona.DirectBuffer;
-import org.agrona.MutableDirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * The first value of a store, with its magic number, version and checksum. The version is 3 until the store has a WAL.
@@ -18,8 +17,8 @@ import org.agrona.concurrent.UnsafeBuffer;
  */
 public record StoreHeader(long sum, long fileId, long commit) {
     /** Writes this header into {@code to}, which has {@link #length} bytes. */
-    public void encode(MutableDirectBuffer to) {
-        UnsafeBuffer bytes = new UnsafeBuffer(new byte[length()]);
+    public void encode(ByteView to) {
+        ByteView bytes = new ByteView(new byte[length()]);
         bytes.putLong(0, JournalLayout.STORE_MAGIC, LE);
         bytes.putLong(JournalLayout.HEADER_SUM, sum, LE);
         bytes.putInt(
@@ -51,9 +50,8 @@ public record StoreHeader(long sum, long fileId, long commit) {
         if (value.capacity() < JournalLayout.HEADER_MIN_LENGTH || value.getLong(0, LE) != JournalLayout.STORE_MAGIC) {
             throw foreignStoreError(store, "an unknown header");
         }
-        UnsafeBuffer bytes =
-                new UnsafeBuffer(new byte[Math.min(value.capacity(), JournalLayout.HEADER_WITH_FILES_LENGTH)]);
-        value.getBytes(0, bytes, 0, bytes.capacity());
+        ByteView bytes = new ByteView(new byte[Math.min(value.capacity(), JournalLayout.HEADER_WITH_FILES_LENGTH)]);
+        bytes.putBytes(0, value, 0, bytes.capacity());
         int stored = bytes.getInt(JournalLayout.HEADER_CRC, LE);
         if (stored != crc(bytes)) {
             throw corrupt(store, "checksum " + Integer.toHexString(crc(bytes)), Integer.toHexString(stored));
@@ -96,12 +94,12 @@ public record StoreHeader(long sum, long fileId, long commit) {
     }
 
     /** Covers only the fields that all versions share, so that an older release can recognize a newer store. */
-    private static int crc(UnsafeBuffer bytes) {
+    private static int crc(ByteView bytes) {
         int end = Math.min(bytes.capacity(), JournalLayout.HEADER_LENGTH);
         return JournalLayout.crcAround(bytes.byteArray(), JournalLayout.HEADER_CRC, end);
     }
 
-    private static int filesCrc(UnsafeBuffer bytes) {
+    private static int filesCrc(ByteView bytes) {
         CRC32C crc = new CRC32C();
         crc.update(bytes.byteArray(), 0, JournalLayout.HEADER_FILES_CRC);
         return (int) crc.getValue();

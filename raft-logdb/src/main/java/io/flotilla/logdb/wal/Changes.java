@@ -1,5 +1,6 @@
 package io.flotilla.logdb.wal;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.logdb.store.JournalLayout;
 import io.flotilla.logdb.store.OrderedStore;
 import io.flotilla.spi.LogDbException;
@@ -7,8 +8,6 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.agrona.DirectBuffer;
-import org.agrona.MutableDirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +24,7 @@ final class Changes {
      * A put or a deletion. If a deletion follows a put in this change set, it keeps the value for readers that began
      * earlier.
      */
-    private record Change(@Nullable UnsafeBuffer value, boolean deleted) {
+    private record Change(@Nullable ByteView value, boolean deleted) {
         private int length() {
             return deleted || value == null ? 0 : value.capacity();
         }
@@ -47,14 +46,14 @@ final class Changes {
     }
 
     /** Puts a value, and returns its buffer for the caller to fill. */
-    MutableDirectBuffer put(byte[] key, int length) {
-        UnsafeBuffer value = new UnsafeBuffer(new byte[length]);
+    ByteView put(byte[] key, int length) {
+        ByteView value = new ByteView(new byte[length]);
         set(key, new Change(value, false));
         return value;
     }
 
     /** Puts a value without copying it. It must not be modified afterwards. */
-    void put(byte[] key, UnsafeBuffer value) {
+    void put(byte[] key, ByteView value) {
         set(key, new Change(value, false));
     }
 
@@ -110,7 +109,7 @@ final class Changes {
      *
      * @param scratch a buffer for keys, in memory that the store accepts
      */
-    void applyTo(OrderedStore.Write txn, MutableDirectBuffer scratch) throws LogDbException {
+    void applyTo(OrderedStore.Write txn, ByteView scratch) throws LogDbException {
         forEach((key, value) -> {
             scratch.putBytes(0, key);
             if (value == null) {
@@ -118,7 +117,7 @@ final class Changes {
                 return;
             }
             boolean atTheEnd = key[0] == JournalLayout.CHUNK_KEY;
-            MutableDirectBuffer to = atTheEnd
+            ByteView to = atTheEnd
                     ? txn.append(scratch, key.length, value.capacity())
                     : txn.put(scratch, key.length, value.capacity());
             to.putBytes(0, value, 0, value.capacity());

@@ -2,11 +2,11 @@ package io.flotilla.logdb.wal;
 
 import static io.flotilla.logdb.store.JournalLayout.LE;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.logdb.store.JournalLayout;
 import io.flotilla.spi.LogDbException;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,7 +50,7 @@ public record CommitRecord(long number, int position, int length) {
      * for reading.
      */
     static void encode(Changes changes, long fileId, long number, ByteBuffer to) throws LogDbException {
-        UnsafeBuffer record = new UnsafeBuffer(to);
+        ByteView record = new ByteView(to);
         to.clear().position(HEAD_LENGTH);
         changes.forEach((key, value) -> {
             to.putInt(Integer.reverseBytes(key.length));
@@ -74,7 +74,7 @@ public record CommitRecord(long number, int position, int length) {
 
     /** The record at a page boundary of a file's content. Null if it is missing, torn, or has another file id. */
     public static @Nullable CommitRecord at(ByteBuffer file, int position, long fileId) {
-        UnsafeBuffer content = new UnsafeBuffer(file);
+        ByteView content = new ByteView(file);
         int available = content.capacity() - position;
         if (available < HEAD_LENGTH
                 || content.getInt(position, LE) != MAGIC
@@ -95,7 +95,7 @@ public record CommitRecord(long number, int position, int length) {
 
     /** Adds the record's changes to {@code changes}. Returns false if it is malformed despite its valid checksum. */
     boolean addTo(Changes changes, ByteBuffer file) {
-        UnsafeBuffer content = new UnsafeBuffer(file);
+        ByteView content = new ByteView(file);
         int end = position + length;
         int at = position + HEAD_LENGTH;
         int count = content.getInt(position + COUNT, LE);
@@ -119,7 +119,7 @@ public record CommitRecord(long number, int position, int length) {
             if (valueLength == DELETED) {
                 changes.delete(key);
             } else {
-                changes.put(key, new UnsafeBuffer(content, at, valueLength));
+                changes.put(key, new ByteView(content, at, valueLength));
                 at += valueLength;
             }
         }

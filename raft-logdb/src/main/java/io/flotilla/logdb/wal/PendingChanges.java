@@ -1,8 +1,8 @@
 package io.flotilla.logdb.wal;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.logdb.store.OrderedStore;
 import io.flotilla.spi.LogDbException;
-import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +26,7 @@ record PendingChanges(@Nullable Changes older, Changes newer) {
      *
      * @param scratch a buffer for keys, in memory that the store accepts
      */
-    void applyTo(OrderedStore.Write txn, MutableDirectBuffer scratch) throws LogDbException {
+    void applyTo(OrderedStore.Write txn, ByteView scratch) throws LogDbException {
         if (older != null) {
             older.applyTo(txn, scratch);
         }

@@ -1,5 +1,6 @@
 package io.flotilla.logdb.wal;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.logdb.store.JournalLayout;
 import io.flotilla.logdb.store.OrderedStore;
 import io.flotilla.logdb.store.StoreHeader;
@@ -10,7 +11,6 @@ import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.TreeMap;
 import org.agrona.DirectBuffer;
-import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,13 +26,13 @@ final class WalRecovery {
 
     private final OrderedStore backingStore;
     private final WalFiles files;
-    private final MutableDirectBuffer scratch;
+    private final ByteView scratch;
 
     /** The records that the backing store lacks, by commit number. */
     private final TreeMap<Long, Found> found = new TreeMap<>();
 
     /** @param scratch a buffer for keys, in memory that the store accepts */
-    WalRecovery(OrderedStore backingStore, WalFiles files, MutableDirectBuffer scratch) {
+    WalRecovery(OrderedStore backingStore, WalFiles files, ByteView scratch) {
         this.backingStore = backingStore;
         this.files = files;
         this.scratch = scratch;

@@ -2,11 +2,11 @@ package io.flotilla.logdb.journal;
 
 import static io.flotilla.logdb.store.JournalLayout.LE;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.logdb.store.JournalLayout;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.NavigableMap;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * Recomputes the checksums of values that a test has changed, so that the checks after them are reached. Values too
@@ -17,7 +17,7 @@ final class Checksums {
 
     /** Of a value by itself. */
     static void repair(byte[] key, byte[] value) {
-        UnsafeBuffer buffer = new UnsafeBuffer(value);
+        ByteView buffer = new ByteView(value);
         switch (key[0]) {
             case JournalLayout.HEADER_KEY -> {
                 if (value.length == JournalLayout.HEADER_LENGTH) {
@@ -27,7 +27,7 @@ final class Checksums {
             }
             case JournalLayout.STATE_KEY -> {
                 if (key.length >= JournalLayout.STATE_KEY_LENGTH && value.length >= JournalLayout.STATE_LENGTH) {
-                    UnsafeBuffer name = new UnsafeBuffer(key);
+                    ByteView name = new ByteView(key);
                     long groupId = name.getLong(1, ByteOrder.BIG_ENDIAN);
                     long replicaId = name.getLong(1 + Long.BYTES, ByteOrder.BIG_ENDIAN);
                     buffer.putInt(JournalLayout.STATE_CRC, StateRecord.crc(value, groupId, replicaId), LE);
@@ -46,7 +46,7 @@ final class Checksums {
         }
     }
 
-    private static void repairChunk(byte[] value, UnsafeBuffer buffer) {
+    private static void repairChunk(byte[] value, ByteView buffer) {
         if (!isChunk(buffer)) {
             return;
         }
@@ -65,14 +65,14 @@ final class Checksums {
             return;
         }
         StoreChecksum sum = new StoreChecksum(0);
-        content.forEach((key, value) -> add(sum, new UnsafeBuffer(key), new UnsafeBuffer(value)));
+        content.forEach((key, value) -> add(sum, new ByteView(key), new ByteView(value)));
         byte[] repaired = header.clone();
-        new UnsafeBuffer(repaired).putLong(JournalLayout.HEADER_SUM, sum.value(), LE);
+        new ByteView(repaired).putLong(JournalLayout.HEADER_SUM, sum.value(), LE);
         repair(headerKey, repaired);
         content.put(headerKey, repaired);
     }
 
-    private static void add(StoreChecksum sum, UnsafeBuffer key, UnsafeBuffer value) {
+    private static void add(StoreChecksum sum, ByteView key, ByteView value) {
         byte kind = key.getByte(0);
         if (kind == JournalLayout.STATE_KEY && value.capacity() == JournalLayout.STATE_LENGTH) {
             sum.add(kind, value.getInt(JournalLayout.STATE_CRC, LE));
@@ -86,7 +86,7 @@ final class Checksums {
     }
 
     /** Whether the value begins a chunk; others continue one. */
-    static boolean isChunk(UnsafeBuffer value) {
+    static boolean isChunk(ByteView value) {
         return value.capacity() >= JournalLayout.CHUNK_HEAD_LENGTH && value.getInt(0, LE) == JournalLayout.CHUNK_MAGIC;
     }
 }

@@ -1,5 +1,6 @@
 package io.flotilla.logdb.journal;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.logdb.store.JournalLayout;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.spi.LogDbException;
@@ -11,7 +12,6 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * Applies one random corruption to a store's content, as a disk or another program might. Values are replaced, never
@@ -134,12 +134,12 @@ public final class Damage {
     /** All blocks that lie in one value. */
     private static List<Place> placesOf(NavigableMap<byte[], byte[]> content) throws LogDbException {
         List<Place> places = new ArrayList<>();
-        ChunkReader reader = new ChunkReader("memory", new UnsafeBuffer(0, 0));
+        ChunkReader reader = new ChunkReader("memory", new ByteView());
         DirectoryRecord record = new DirectoryRecord();
         for (Map.Entry<byte[], byte[]> entry : content.entrySet()) {
-            UnsafeBuffer value = new UnsafeBuffer(entry.getValue());
+            ByteView value = new ByteView(entry.getValue());
             if (Checksums.isChunk(value)) {
-                long key = new UnsafeBuffer(entry.getKey()).getLong(0, ByteOrder.BIG_ENDIAN);
+                long key = new ByteView(entry.getKey()).getLong(0, ByteOrder.BIG_ENDIAN);
                 reader.parseHead(value, JournalLayout.sequenceOf(key));
                 while (reader.next(record)) {
                     if (record.hasBlock() && record.offset + record.length <= value.capacity()) {
@@ -155,7 +155,7 @@ public final class Damage {
     private void losePart(NavigableMap<byte[], byte[]> content) {
         List<byte[]> parts = content.entrySet().stream()
                 .filter(entry -> entry.getKey()[0] == JournalLayout.CHUNK_KEY)
-                .filter(entry -> !Checksums.isChunk(new UnsafeBuffer(entry.getValue())))
+                .filter(entry -> !Checksums.isChunk(new ByteView(entry.getValue())))
                 .map(Map.Entry::getKey)
                 .toList();
         if (!parts.isEmpty()) {

@@ -3,6 +3,7 @@ package io.flotilla.logdb.journal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.logdb.store.InMemoryOrderedStore;
 import io.flotilla.logdb.store.JournalLayout;
 import io.flotilla.logdb.workload.RandomBatches;
@@ -21,7 +22,6 @@ import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.Tag;
 import net.jqwik.api.statistics.Statistics;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * After a random history, one corruption is applied to the store. Opening and reading it must either report the
@@ -75,7 +75,7 @@ class DamageProperties {
             InMemoryOrderedStore store = new InMemoryOrderedStore();
             live(random, store);
             byte[] newest = new byte[JournalLayout.STATE_KEY_LENGTH];
-            JournalLayout.stateKey(new UnsafeBuffer(newest), VOTER.groupId(), VOTER.replicaId());
+            JournalLayout.stateKey(new ByteView(newest), VOTER.groupId(), VOTER.replicaId());
             NavigableMap<byte[], byte[]> content = Damage.copyOf(store.content());
             for (int i = 0; i < HARMS; i++) {
                 store.content().clear();

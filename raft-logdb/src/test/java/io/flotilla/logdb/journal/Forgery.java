@@ -2,13 +2,13 @@ package io.flotilla.logdb.journal;
 
 import static io.flotilla.logdb.store.JournalLayout.LE;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.logdb.store.JournalLayout;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Random;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * Changes one number of a store so that it contradicts the rest, and makes all checksums right. Values are replaced and
@@ -36,7 +36,7 @@ final class Forgery {
      */
     String commit(byte[] newest) {
         List<Map.Entry<byte[], byte[]>> chunks = content.entrySet().stream()
-                .filter(entry -> Checksums.isChunk(new UnsafeBuffer(entry.getValue())))
+                .filter(entry -> Checksums.isChunk(new ByteView(entry.getValue())))
                 .toList();
         Map.Entry<byte[], byte[]> chunk = chunks.get(random.nextInt(chunks.size()));
         byte[] header = {JournalLayout.HEADER_KEY};
@@ -64,14 +64,14 @@ final class Forgery {
 
     private void change(byte[] key, int at, int difference) {
         byte[] value = content.getOrDefault(key, new byte[0]).clone();
-        UnsafeBuffer buffer = new UnsafeBuffer(value);
+        ByteView buffer = new ByteView(value);
         buffer.putInt(at, buffer.getInt(at, LE) + difference, LE);
         put(key, value);
     }
 
     private void shorten(byte[] key, byte[] chunk) {
         byte[] value = Arrays.copyOf(chunk, chunk.length - 1 - random.nextInt(8));
-        UnsafeBuffer buffer = new UnsafeBuffer(value);
+        ByteView buffer = new ByteView(value);
         buffer.putInt(JournalLayout.CHUNK_LENGTH, value.length, LE);
         buffer.putInt(JournalLayout.CHUNK_VALUES, 1, LE);
         put(key, value);

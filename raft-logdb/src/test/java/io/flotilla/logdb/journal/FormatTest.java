@@ -2,6 +2,7 @@ package io.flotilla.logdb.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.logdb.store.InMemoryOrderedStore;
 import io.flotilla.logdb.store.JournalLayout;
 import io.flotilla.logdb.store.StoreHeader;
@@ -27,7 +28,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -85,7 +85,7 @@ class FormatTest {
     void anOlderReleaseReadsInTheHeaderThatTheStoreIsNewer() {
         StoreHeader header = new StoreHeader(5, 6, 7);
         byte[] bytes = new byte[header.length()];
-        UnsafeBuffer buffer = new UnsafeBuffer(bytes);
+        ByteView buffer = new ByteView(bytes);
         header.encode(buffer);
 
         int crc = JournalLayout.crcAround(bytes, JournalLayout.HEADER_CRC, JournalLayout.HEADER_LENGTH);
@@ -97,15 +97,14 @@ class FormatTest {
     @Test
     void theGoldenBytesHoldEveryTypeOfRecord() throws LogDbException, IOException {
         load(golden(GOLDEN).lines().toList());
-        ChunkReader reader = new ChunkReader("golden", new UnsafeBuffer(0, 0));
+        ChunkReader reader = new ChunkReader("golden", new ByteView());
         DirectoryRecord record = new DirectoryRecord();
         Set<Byte> types = new TreeSet<>();
         for (Map.Entry<byte[], byte[]> entry : store.content().entrySet()) {
-            UnsafeBuffer key = new UnsafeBuffer(entry.getKey());
+            ByteView key = new ByteView(entry.getKey());
             if (key.getByte(0) == JournalLayout.CHUNK_KEY) {
                 reader.parseHead(
-                        new UnsafeBuffer(entry.getValue()),
-                        JournalLayout.sequenceOf(key.getLong(0, ByteOrder.BIG_ENDIAN)));
+                        new ByteView(entry.getValue()), JournalLayout.sequenceOf(key.getLong(0, ByteOrder.BIG_ENDIAN)));
                 while (reader.next(record)) {
                     types.add(record.type);
                 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.code_intelligence.jazzer.api.FuzzedDataProvider;
 import com.code_intelligence.jazzer.junit.FuzzTest;
+import io.flotilla.buffer.ByteView;
 import io.flotilla.logdb.store.InMemoryOrderedStore;
 import io.flotilla.logdb.store.JournalLayout;
 import io.flotilla.spi.LogDbException;
@@ -16,7 +17,6 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -120,7 +120,7 @@ class JournalFuzzTest {
     }
 
     private static byte[] key(FuzzedDataProvider data) {
-        UnsafeBuffer key = new UnsafeBuffer(new byte[JournalLayout.MAX_KEY_LENGTH]);
+        ByteView key = new ByteView(new byte[JournalLayout.MAX_KEY_LENGTH]);
         switch (data.consumeInt(0, 3)) {
             case 0 -> {
                 JournalLayout.stateKey(key, data.consumeInt(1, 3), data.consumeInt(0, 2));
@@ -146,12 +146,12 @@ class JournalFuzzTest {
 
     /** Puts the checksum that the value should have, and whatever else keeps a chunk's records from being looked at. */
     private static void repair(byte[] key, byte[] value) {
-        UnsafeBuffer chunk = new UnsafeBuffer(value);
+        ByteView chunk = new ByteView(value);
         if (key[0] == JournalLayout.CHUNK_KEY
                 && key.length >= JournalLayout.CHUNK_KEY_LENGTH
                 && value.length >= JournalLayout.CHUNK_HEAD_LENGTH
                 && chunk.getInt(0, LE) != JournalLayout.CONTINUATION_MAGIC) {
-            long sequence = JournalLayout.sequenceOf(new UnsafeBuffer(key).getLong(0, ByteOrder.BIG_ENDIAN));
+            long sequence = JournalLayout.sequenceOf(new ByteView(key).getLong(0, ByteOrder.BIG_ENDIAN));
             chunk.putInt(0, JournalLayout.CHUNK_MAGIC, LE);
             chunk.putInt(JournalLayout.CHUNK_VERSION, JournalLayout.VALUE_VERSION, LE);
             chunk.putLong(JournalLayout.CHUNK_SEQUENCE, sequence, LE);

@@ -9,6 +9,7 @@ import static io.flotilla.testkit.Logs.state;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.logdb.store.InMemoryOrderedStore;
 import io.flotilla.logdb.store.JournalLayout;
 import io.flotilla.model.EntryBlock;
@@ -20,7 +21,6 @@ import io.flotilla.spi.LogDbException.Reason;
 import io.flotilla.spi.WriteBatch;
 import io.flotilla.testkit.LogDbContract;
 import java.util.Map;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 
 /** The journal alone, over a map in memory: as a simulation runs it. */
@@ -152,7 +152,7 @@ class JournalLogDbTest extends LogDbContract {
     private void checkRefused(byte[] sound, int at, int wrong, String expected) {
         byte[] chunk = lastValue();
         System.arraycopy(sound, 0, chunk, 0, sound.length);
-        UnsafeBuffer buffer = new UnsafeBuffer(chunk);
+        ByteView buffer = new ByteView(chunk);
         int records = buffer.getInt(JournalLayout.CHUNK_RECORDS_LENGTH, JournalLayout.LE);
         buffer.putInt(at, wrong, JournalLayout.LE);
         int crc = JournalLayout.crcAround(chunk, JournalLayout.CHUNK_CRC, JournalLayout.CHUNK_HEAD_LENGTH + records);
@@ -174,7 +174,7 @@ class JournalLogDbTest extends LogDbContract {
         record.last = 1;
         record.length = 1 << 20;
         byte[] chunk = new byte[200];
-        UnsafeBuffer buffer = new UnsafeBuffer(chunk);
+        ByteView buffer = new ByteView(chunk);
         int end = record.encode(chunk, JournalLayout.CHUNK_HEAD_LENGTH);
         buffer.putInt(0, JournalLayout.CHUNK_MAGIC, JournalLayout.LE);
         buffer.putInt(JournalLayout.CHUNK_VERSION, JournalLayout.VALUE_VERSION, JournalLayout.LE);
@@ -187,7 +187,7 @@ class JournalLogDbTest extends LogDbContract {
                 JournalLayout.CHUNK_CRC,
                 JournalLayout.crcAround(chunk, JournalLayout.CHUNK_CRC, end),
                 JournalLayout.LE);
-        ChunkReader reader = new ChunkReader("memory", new UnsafeBuffer(0, 0));
+        ChunkReader reader = new ChunkReader("memory", new ByteView());
         reader.parseHead(buffer, 7);
 
         assertReason(Reason.CORRUPT, () -> reader.next(record));
@@ -217,7 +217,7 @@ class JournalLogDbTest extends LogDbContract {
         removal.removals().add(KEY);
         db.save(removal);
         byte[] stateOfTheRemoved = new byte[JournalLayout.STATE_KEY_LENGTH];
-        JournalLayout.stateKey(new UnsafeBuffer(stateOfTheRemoved), KEY.groupId(), KEY.replicaId());
+        JournalLayout.stateKey(new ByteView(stateOfTheRemoved), KEY.groupId(), KEY.replicaId());
         boolean remembered = false;
         for (int i = 3; i < 40; i++) {
             db.save(batch(append(other, i, block(other, i, i + 1, 1))));

@@ -2,6 +2,7 @@ package io.flotilla.logdb.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.logdb.store.InMemoryOrderedStore;
 import io.flotilla.logdb.store.JournalLayout;
 import io.flotilla.logdb.store.StoreTally;
@@ -16,7 +17,6 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.Tag;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /** After random histories, the journal frees space incrementally, and eventually all of it. */
 @Tag("slow")
@@ -137,11 +137,11 @@ class SpaceProperties {
     /** No block of them can be moved any more: they stay, and take no other's turn. */
     private static void damageChunks(Random random, InMemoryOrderedStore store) {
         List<byte[]> chunks = store.content().values().stream()
-                .filter(value -> Checksums.isChunk(new UnsafeBuffer(value)))
+                .filter(value -> Checksums.isChunk(new ByteView(value)))
                 .toList();
         for (int n = 0; n < DAMAGED_CHUNKS; n++) {
             byte[] chunk = chunks.get(random.nextInt(chunks.size()));
-            int records = new UnsafeBuffer(chunk).getInt(JournalLayout.CHUNK_RECORDS_LENGTH, JournalLayout.LE);
+            int records = new ByteView(chunk).getInt(JournalLayout.CHUNK_RECORDS_LENGTH, JournalLayout.LE);
             for (int i = JournalLayout.CHUNK_HEAD_LENGTH + records; i < chunk.length; i += EntryBlock.HEADER_LENGTH) {
                 chunk[i] ^= (byte) (1 << n);
             }

@@ -1,5 +1,6 @@
 package io.flotilla.logdb.store;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.LogDbException.Reason;
 import io.flotilla.spi.StoreFullException;
@@ -9,8 +10,6 @@ import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
 import org.agrona.DirectBuffer;
-import org.agrona.MutableDirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -193,14 +192,14 @@ public final class InMemoryOrderedStore implements OrderedStore {
         @Override
         public @Nullable DirectBuffer get(DirectBuffer key, int keyLength) {
             byte[] value = map.get(copy(key, keyLength));
-            return value == null ? null : new UnsafeBuffer(value);
+            return value == null ? null : new ByteView(value);
         }
 
         @Override
         public void scan(DirectBuffer from, int keyLength, Visitor visitor) throws LogDbException {
             for (Map.Entry<byte[], byte[]> entry :
                     map.tailMap(copy(from, keyLength)).entrySet()) {
-                if (!visitor.visit(new UnsafeBuffer(entry.getKey()), new UnsafeBuffer(entry.getValue()))) {
+                if (!visitor.visit(new ByteView(entry.getKey()), new ByteView(entry.getValue()))) {
                     return;
                 }
             }
@@ -230,7 +229,7 @@ public final class InMemoryOrderedStore implements OrderedStore {
             byte[] bytes = copy(key, keyLength);
             byte[] value = changes.containsKey(bytes) ? changes.get(bytes) : base.get(bytes);
             boolean moves = bytes[0] == JournalLayout.CHUNK_KEY;
-            return value == null ? null : new UnsafeBuffer(moves ? onItsWay(value) : value);
+            return value == null ? null : new ByteView(moves ? onItsWay(value) : value);
         }
 
         private byte[] onItsWay(byte[] value) {
@@ -249,7 +248,7 @@ public final class InMemoryOrderedStore implements OrderedStore {
         }
 
         @Override
-        public MutableDirectBuffer put(DirectBuffer key, int keyLength, int length) throws LogDbException {
+        public ByteView put(DirectBuffer key, int keyLength, int length) throws LogDbException {
             putsLeft--;
             bytesLeft -= length;
             if (putsLeft == 0 || bytesLeft < 0) {
@@ -258,11 +257,11 @@ public final class InMemoryOrderedStore implements OrderedStore {
             }
             byte[] value = new byte[length];
             changes.put(copy(key, keyLength), value);
-            return new UnsafeBuffer(value);
+            return new ByteView(value);
         }
 
         @Override
-        public MutableDirectBuffer append(DirectBuffer key, int keyLength, int length) throws LogDbException {
+        public ByteView append(DirectBuffer key, int keyLength, int length) throws LogDbException {
             byte[] bytes = copy(key, keyLength);
             if (isBehind(base, bytes) || isBehind(changes, bytes)) {
                 throw new IllegalStateException("append must be beyond the last key");

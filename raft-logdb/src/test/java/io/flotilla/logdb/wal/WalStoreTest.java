@@ -6,6 +6,7 @@ import static io.flotilla.testkit.Logs.large;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.logdb.journal.Compactor;
 import io.flotilla.logdb.journal.Damage;
 import io.flotilla.logdb.store.InMemoryOrderedStore;
@@ -23,7 +24,6 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Random;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.assertj.core.api.AbstractThrowableAssert;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.jspecify.annotations.Nullable;
@@ -239,7 +239,7 @@ class WalStoreTest {
 
     private long commitBehind() throws LogDbException {
         byte[] header = disk.behind.content().firstEntry().getValue();
-        return StoreHeader.check(new UnsafeBuffer(header), "memory").commit();
+        return StoreHeader.check(new ByteView(header), "memory").commit();
     }
 
     private static void assertEntries(LogDb db, int last) throws LogDbException {

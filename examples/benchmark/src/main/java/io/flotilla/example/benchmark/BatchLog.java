@@ -1,5 +1,7 @@
 package io.flotilla.example.benchmark;
 
+import io.flotilla.buffer.ByteView;
+import io.flotilla.logdb.internal.ByteViewProxy;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.internal.EntryCursor;
@@ -9,10 +11,7 @@ import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.util.List;
 import org.agrona.DirectBuffer;
-import org.agrona.MutableDirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.lmdbjava.Dbi;
-import org.lmdbjava.DirectBufferProxy;
 import org.lmdbjava.Env;
 import org.lmdbjava.PutFlags;
 import org.lmdbjava.Txn;
@@ -26,14 +25,14 @@ final class BatchLog implements SaveTarget {
 
     private final Env<DirectBuffer> env;
     private final Dbi<DirectBuffer> dbi;
-    private final UnsafeBuffer key = new UnsafeBuffer(ByteBuffer.allocateDirect(Long.BYTES));
+    private final ByteView key = new ByteView(ByteBuffer.allocateDirect(Long.BYTES));
     private final EntryCursor cursor = new EntryCursor();
     private final int kept;
     private long next = 1;
 
     BatchLog(Path directory, int kept) {
         this.kept = kept;
-        env = Env.builder(DirectBufferProxy.PROXY_DB)
+        env = Env.builder(ByteViewProxy.INSTANCE)
                 .mapSize(KeyedLog.MAP_BYTES)
                 .flags(KeyedLog.FLAGS)
                 .open(directory);
@@ -52,7 +51,7 @@ final class BatchLog implements SaveTarget {
         }
         try (Txn<DirectBuffer> txn = env.txnWrite()) {
             key.putLong(0, next, ByteOrder.BIG_ENDIAN);
-            MutableDirectBuffer value = (MutableDirectBuffer) dbi.reserve(txn, key, length, PutFlags.MDB_APPEND);
+            ByteView value = (ByteView) dbi.reserve(txn, key, length, PutFlags.MDB_APPEND);
             int at = 0;
             for (int i = 0; i < writes.size(); i++) {
                 long group = writes.get(i).key().groupId();
@@ -74,13 +73,13 @@ final class BatchLog implements SaveTarget {
         env.close();
     }
 
-    private int put(MutableDirectBuffer value, int from, long group, EntryBlock block) {
+    private int put(ByteView value, int from, long group, EntryBlock block) {
         int at = from;
         cursor.wrap(block);
         while (cursor.next()) {
-            value.putLong(at, group);
-            value.putLong(at + Long.BYTES, cursor.index());
-            value.putInt(at + 2 * Long.BYTES, cursor.payloadLength());
+            value.putLong(at, group, ByteOrder.LITTLE_ENDIAN);
+            value.putLong(at + Long.BYTES, cursor.index(), ByteOrder.LITTLE_ENDIAN);
+            value.putInt(at + 2 * Long.BYTES, cursor.payloadLength(), ByteOrder.LITTLE_ENDIAN);
             at += HEAD_LENGTH;
             value.putBytes(at, cursor.buffer(), cursor.payloadOffset(), cursor.payloadLength());
             at += cursor.payloadLength();

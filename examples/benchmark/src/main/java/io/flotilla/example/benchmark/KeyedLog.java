@@ -1,5 +1,7 @@
 package io.flotilla.example.benchmark;
 
+import io.flotilla.buffer.ByteView;
+import io.flotilla.logdb.internal.ByteViewProxy;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.internal.EntryCursor;
@@ -9,11 +11,8 @@ import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.util.List;
 import org.agrona.DirectBuffer;
-import org.agrona.MutableDirectBuffer;
 import org.agrona.collections.Long2LongHashMap;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.lmdbjava.Dbi;
-import org.lmdbjava.DirectBufferProxy;
 import org.lmdbjava.Env;
 import org.lmdbjava.EnvFlags;
 import org.lmdbjava.Txn;
@@ -31,14 +30,14 @@ final class KeyedLog implements SaveTarget {
 
     private final Env<DirectBuffer> env;
     private final Dbi<DirectBuffer> dbi;
-    private final UnsafeBuffer key = new UnsafeBuffer(ByteBuffer.allocateDirect(KEY_LENGTH));
+    private final ByteView key = new ByteView(ByteBuffer.allocateDirect(KEY_LENGTH));
     private final EntryCursor cursor = new EntryCursor();
 
     /** Index up to which the entries of a group were deleted. */
     private final Long2LongHashMap deleted = new Long2LongHashMap(0);
 
     KeyedLog(Path directory) {
-        env = Env.builder(DirectBufferProxy.PROXY_DB)
+        env = Env.builder(ByteViewProxy.INSTANCE)
                 .mapSize(MAP_BYTES)
                 .flags(FLAGS)
                 .open(directory);
@@ -69,8 +68,7 @@ final class KeyedLog implements SaveTarget {
     private void put(Txn<DirectBuffer> txn, long group, EntryBlock block) {
         cursor.wrap(block);
         while (cursor.next()) {
-            MutableDirectBuffer value =
-                    (MutableDirectBuffer) dbi.reserve(txn, key(group, cursor.index()), cursor.payloadLength());
+            ByteView value = (ByteView) dbi.reserve(txn, key(group, cursor.index()), cursor.payloadLength());
             value.putBytes(0, cursor.buffer(), cursor.payloadOffset(), cursor.payloadLength());
         }
     }

@@ -10,6 +10,7 @@ import io.flotilla.example.kv.api.ClusterStatus;
 import io.flotilla.example.kv.api.KeyGroups;
 import io.flotilla.example.kv.api.Release;
 import io.flotilla.example.kv.client.KvClient;
+import io.flotilla.logdb.internal.ByteViewProxy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,7 +24,6 @@ import org.agrona.DirectBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.lmdbjava.Dbi;
-import org.lmdbjava.DirectBufferProxy;
 import org.lmdbjava.Env;
 import org.lmdbjava.Txn;
 
@@ -144,7 +144,7 @@ class CommandLineTest extends NodesTestBase {
         });
         Files.writeString(state, original, ISO_8859_1);
         long group = KeyGroups.groupOf("key".getBytes(UTF_8), 3);
-        try (Env<DirectBuffer> env = Env.builder(DirectBufferProxy.PROXY_DB)
+        try (Env<DirectBuffer> env = Env.builder(ByteViewProxy.INSTANCE)
                 .mapSize(1 << 30)
                 .maxDbs(3)
                 .open(nodes.dataDir(2).resolve("kv"))) {

@@ -3,6 +3,7 @@ package io.flotilla.sim.fleet.episode;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.Routing;
+import io.flotilla.buffer.ByteView;
 import io.flotilla.codec.FrameCodec;
 import io.flotilla.codec.FrameType;
 import io.flotilla.codec.MessageDecoder;
@@ -14,7 +15,6 @@ import io.flotilla.spi.Transport;
 import io.flotilla.testkit.TestFrames;
 import java.util.Map;
 import java.util.TreeMap;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -68,7 +68,7 @@ class OmittedLagReportsTest {
 
         @Override
         public boolean send(String hostId, FrameParts frame) {
-            UnsafeBuffer bytes = new UnsafeBuffer(TestFrames.bytes(frame));
+            ByteView bytes = new ByteView(TestFrames.bytes(frame));
             FrameType type = FrameCodec.type(bytes, 0);
             try {
                 if (type == FrameType.CONTROL || type == FrameType.MESSAGES) {

@@ -1,5 +1,6 @@
 package io.flotilla.sim.check;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.codec.FrameCodec;
 import io.flotilla.codec.FrameType;
 import io.flotilla.codec.GroupCall;
@@ -34,7 +35,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -168,7 +168,7 @@ public final class Facts {
                 world.checkers().onForward(host, group, step.command());
             }
         } else {
-            world.checkers().onForward(host, group, Chain.hashOf(new UnsafeBuffer(payload), 0, payload.length));
+            world.checkers().onForward(host, group, Chain.hashOf(new ByteView(payload), 0, payload.length));
         }
     }
 

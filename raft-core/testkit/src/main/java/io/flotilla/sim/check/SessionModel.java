@@ -1,12 +1,12 @@
 package io.flotilla.sim.check;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.codec.SessionEntry;
 import io.flotilla.config.Limits;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.agrona.collections.LongHashSet;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * The reference model of a group's sessions. It decides from the committed log alone which session commands must run;
@@ -22,7 +22,7 @@ final class SessionModel {
                     SessionEntry.sessionId(bytes, offset),
                     SessionEntry.sequence(bytes, offset),
                     SessionEntry.lowestNeeded(bytes, offset),
-                    Chain.hashOf(new UnsafeBuffer(bytes), offset + header, length - header));
+                    Chain.hashOf(new ByteView(bytes), offset + header, length - header));
         }
     }
 

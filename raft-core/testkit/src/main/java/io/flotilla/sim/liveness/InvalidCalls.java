@@ -3,6 +3,7 @@ package io.flotilla.sim.liveness;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Routing;
+import io.flotilla.buffer.ByteView;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.Limits;
 import io.flotilla.sim.Setting;
@@ -14,7 +15,6 @@ import io.flotilla.testkit.CounterMachine;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /** Invalid calls are rejected at once, and leak nothing. A timeout of any length is valid. */
 final class InvalidCalls implements LivenessScenario {
@@ -36,7 +36,7 @@ final class InvalidCalls implements LivenessScenario {
                 large.isCompletedExceptionally(),
                 Invariant.WELL_FORMED,
                 host + " takes a command that is too long for any entry");
-        UnsafeBuffer buffer = new UnsafeBuffer(new byte[BYTES]);
+        ByteView buffer = new ByteView(new byte[BYTES]);
         refused(world, () -> {
             var unused = node.propose(group, buffer, 1, BYTES, FOR_EVER, Routing.FORWARD);
         });

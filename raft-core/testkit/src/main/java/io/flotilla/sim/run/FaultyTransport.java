@@ -1,5 +1,6 @@
 package io.flotilla.sim.run;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.codec.FrameCodec;
 import io.flotilla.codec.FrameType;
 import io.flotilla.codec.FrameWriter;
@@ -18,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,7 +80,7 @@ public class FaultyTransport implements Transport, TransportListener {
                 FrameParts parts = new FrameParts();
                 writer.finish(parts);
                 byte[] changed = TestFrames.bytes(parts);
-                super.onFrame(from, new UnsafeBuffer(changed), 0, changed.length);
+                super.onFrame(from, new ByteView(changed), 0, changed.length);
             }
         };
     }

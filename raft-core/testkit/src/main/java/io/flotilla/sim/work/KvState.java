@@ -1,6 +1,7 @@
 package io.flotilla.sim.work;
 
 import io.flotilla.ProposalResult;
+import io.flotilla.buffer.ByteView;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
 import java.io.DataInputStream;
@@ -13,7 +14,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.TreeMap;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,7 +51,7 @@ final class KvState {
         byte[] first = expected.getBytes(StandardCharsets.US_ASCII);
         byte[] second = text.getBytes(StandardCharsets.US_ASCII);
         byte[] bytes = new byte[TEXTS_OFFSET + 2 + first.length + second.length + padding];
-        UnsafeBuffer buffer = new UnsafeBuffer(bytes);
+        ByteView buffer = new ByteView(bytes);
         buffer.putLong(0, number, ByteOrder.LITTLE_ENDIAN);
         bytes[OP_OFFSET] = (byte) op;
         bytes[KEY_OFFSET] = (byte) key;
@@ -70,7 +70,7 @@ final class KvState {
     record Decoded(int op, int key, String expected, String text) {}
 
     static Decoded decode(byte[] command) {
-        UnsafeBuffer buffer = new UnsafeBuffer(command);
+        ByteView buffer = new ByteView(command);
         String expected = text(buffer, TEXTS_OFFSET);
         return new Decoded(
                 command[OP_OFFSET], command[KEY_OFFSET], expected, text(buffer, TEXTS_OFFSET + 1 + expected.length()));
@@ -93,7 +93,7 @@ final class KvState {
     }
 
     long apply(byte[] command) {
-        return apply(new UnsafeBuffer(command), 0);
+        return apply(new ByteView(command), 0);
     }
 
     private long apply(DirectBuffer buffer, int offset) {

@@ -1,11 +1,11 @@
 package io.flotilla.sim.work;
 
 import io.flotilla.Outcome;
+import io.flotilla.buffer.ByteView;
 import io.flotilla.client.SessionCommand;
 import io.flotilla.sim.SimHost;
 import io.flotilla.sim.check.Chain;
 import java.util.Locale;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** A client's request to a group, and its outcome. */
@@ -46,7 +46,7 @@ public final class Operation {
         this.payload = payload;
         this.question = question;
         this.words = words;
-        this.command = payload.length == 0 ? 0 : Chain.hashOf(new UnsafeBuffer(payload), 0, payload.length);
+        this.command = payload.length == 0 ? 0 : Chain.hashOf(new ByteView(payload), 0, payload.length);
     }
 
     /** A command. Its {@code payload} must be unique in the run. */

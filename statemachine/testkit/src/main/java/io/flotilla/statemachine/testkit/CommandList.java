@@ -1,5 +1,6 @@
 package io.flotilla.statemachine.testkit;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.CommandBatch;
 import io.flotilla.statemachine.Result;
@@ -7,7 +8,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * A batch made of byte arrays, as strict as the engine's: one flyweight for all commands, whose buffer is overwritten
@@ -28,26 +28,11 @@ public final class CommandList implements CommandBatch {
         if (payloads.isEmpty()) {
             throw new IllegalArgumentException("a batch holds at least one command");
         }
-        requireJvmFlag();
         this.command = new Flyweight();
         this.firstIndex = firstIndex;
         this.payloads = List.copyOf(payloads);
         this.results = new Result[payloads.size()];
         Arrays.fill(results, Result.NONE);
-    }
-
-    /**
-     * Names the flag that Agrona 2 needs, as {@code NodeHost.open} does. This module cannot use the check in raft-core.
-     */
-    static void requireJvmFlag() {
-        Module agrona = DirectBuffer.class.getModule();
-        if (!Object.class.getModule().isExported("jdk.internal.misc", agrona)
-                && DirectBuffer.class.getResource("UnsafeApi.class") != null) {
-            throw new IllegalStateException("this JVM was started without the flag that Agrona 2 needs:"
-                    + " --add-opens java.base/jdk.internal.misc="
-                    + (agrona.isNamed() ? agrona.getName() : "ALL-UNNAMED")
-                    + ". Add it, or depend on org.agrona:agrona:1.23.1, which needs no flag");
-        }
     }
 
     @Override
@@ -106,7 +91,7 @@ public final class CommandList implements CommandBatch {
     }
 
     private static final class Flyweight implements Command {
-        private final UnsafeBuffer buffer = new UnsafeBuffer(new byte[2 * MARGIN]);
+        private final ByteView buffer = new ByteView(new byte[2 * MARGIN]);
         private long index;
         private int length;
 

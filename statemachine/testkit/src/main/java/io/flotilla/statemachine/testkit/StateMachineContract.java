@@ -17,7 +17,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -76,11 +75,6 @@ public abstract class StateMachineContract {
         byte[] ones = new byte[64];
         Arrays.fill(ones, (byte) -1);
         return List.of(new byte[0], new byte[] {-1}, ones);
-    }
-
-    @BeforeEach
-    void requireJvmFlag() {
-        CommandList.requireJvmFlag();
     }
 
     @Test

@@ -3,11 +3,11 @@ package io.flotilla.example.kv.http;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.flotilla.buffer.ByteView;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.CharacterCodingException;
 import java.util.Arrays;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * Parses an {@code application/x-www-form-urlencoded} form pair by pair. It scans unencoded runs, which usually make
@@ -23,14 +23,14 @@ final class FormReader {
     private static final byte[] DIGITS = digits();
 
     private final byte[] form;
-    private final UnsafeBuffer words;
+    private final ByteView words;
     private int at;
     private String name = "";
     private byte[] value = NOTHING;
 
     FormReader(byte[] form) {
         this.form = form;
-        this.words = new UnsafeBuffer(form);
+        this.words = new ByteView(form);
     }
 
     /** Reads the next pair; false if there is none. */

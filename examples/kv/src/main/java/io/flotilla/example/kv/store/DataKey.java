@@ -1,9 +1,9 @@
 package io.flotilla.example.kv.store;
 
+import io.flotilla.buffer.ByteView;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 import org.agrona.DirectBuffer;
-import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,14 +30,14 @@ record DataKey(long groupId, int generation, byte[] key) implements Comparable<D
     }
 
     /** Encodes the key at offset 0, and returns its length. */
-    int encode(MutableDirectBuffer buffer) {
+    int encode(ByteView buffer) {
         encodePrefix(buffer, groupId, generation);
         buffer.putBytes(KEY_OFFSET, key);
         return KEY_OFFSET + key.length;
     }
 
     /** Encodes the prefix of all keys in a group's generation, and returns its length. */
-    static int encodePrefix(MutableDirectBuffer buffer, long groupId, int generation) {
+    static int encodePrefix(ByteView buffer, long groupId, int generation) {
         buffer.putLong(0, groupId, ByteOrder.BIG_ENDIAN);
         buffer.putInt(GENERATION_OFFSET, generation, ByteOrder.BIG_ENDIAN);
         return KEY_OFFSET;

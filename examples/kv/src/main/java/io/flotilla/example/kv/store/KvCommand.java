@@ -1,10 +1,10 @@
 package io.flotilla.example.kv.store;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.buffer.ByteView;
 import io.flotilla.config.Limits;
 import java.nio.charset.StandardCharsets;
 import org.agrona.DirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,7 +59,7 @@ public record KvCommand(byte[] key, byte @Nullable [] value) {
     public byte[] encode() {
         int valueLength = value == null ? 0 : value.length;
         byte[] bytes = new byte[KEY_OFFSET + key.length + valueLength];
-        UnsafeBuffer buffer = new UnsafeBuffer(bytes);
+        ByteView buffer = new ByteView(bytes);
         buffer.putByte(0, VERSION);
         buffer.putByte(TYPE_OFFSET, value == null ? DELETE : PUT);
         buffer.putShort(KEY_LENGTH_OFFSET, (short) key.length, java.nio.ByteOrder.LITTLE_ENDIAN);

@@ -2,6 +2,8 @@ package io.flotilla.example.kv.store;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.flotilla.buffer.ByteView;
+import io.flotilla.logdb.internal.ByteViewProxy;
 import io.flotilla.logdb.internal.DiskRoom;
 import io.flotilla.logdb.internal.NewEnvironment;
 import io.flotilla.logdb.internal.ReaderSlots;
@@ -12,12 +14,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import org.agrona.DirectBuffer;
-import org.agrona.MutableDirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 import org.lmdbjava.Dbi;
 import org.lmdbjava.DbiFlags;
-import org.lmdbjava.DirectBufferProxy;
 import org.lmdbjava.Env;
 import org.lmdbjava.EnvFlags;
 import org.lmdbjava.LmdbException;
@@ -144,7 +143,7 @@ final class KvEnvironment implements AutoCloseable {
             data.delete(txn, key);
             return;
         }
-        StoredValue.encode(key, value, (MutableDirectBuffer) data.reserve(txn, key, StoredValue.length(value)));
+        StoredValue.encode(key, value, (ByteView) data.reserve(txn, key, StoredValue.length(value)));
     }
 
     @Override
@@ -154,8 +153,8 @@ final class KvEnvironment implements AutoCloseable {
     }
 
     /** Allocates an off-heap buffer, which LMDB requires for keys. */
-    static MutableDirectBuffer allocateDirect(int length) {
-        return new UnsafeBuffer(ByteBuffer.allocateDirect(length));
+    static ByteView allocateDirect(int length) {
+        return new ByteView(ByteBuffer.allocateDirect(length));
     }
 
     private void checkOrRecord(String name, String expected, Path directory) throws KvStoreException {
@@ -185,7 +184,7 @@ final class KvEnvironment implements AutoCloseable {
         LmdbException last = null;
         for (long bytes = LARGEST_MAP_BYTES; bytes >= SMALLEST_MAP_BYTES; bytes /= 4) {
             try {
-                return Env.builder(DirectBufferProxy.PROXY_DB)
+                return Env.builder(ByteViewProxy.INSTANCE)
                         .mapSize(bytes)
                         .maxDbs(3)
                         .maxReaders(MAX_READERS)
@@ -222,7 +221,7 @@ final class KvEnvironment implements AutoCloseable {
 
     private static DirectBuffer text(String text) {
         byte[] bytes = text.getBytes(UTF_8);
-        MutableDirectBuffer buffer = allocateDirect(bytes.length);
+        ByteView buffer = allocateDirect(bytes.length);
         buffer.putBytes(0, bytes);
         return buffer;
     }

@@ -1,10 +1,10 @@
 package io.flotilla.example.kv.store;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.statemachine.StopSignal;
 import java.io.BufferedOutputStream;
 import java.io.OutputStream;
 import org.agrona.DirectBuffer;
-import org.agrona.MutableDirectBuffer;
 import org.lmdbjava.Cursor;
 import org.lmdbjava.GetOp;
 import org.lmdbjava.Txn;
@@ -38,7 +38,7 @@ public final class KvSnapshot {
         try (Cursor<DirectBuffer> cursor = environment.data.openCursor(txn)) {
             SnapshotFormat.Writer writer = new SnapshotFormat.Writer(buffered, record.appliedIndex());
             writer.writeProgress(record);
-            MutableDirectBuffer first = KvEnvironment.allocateDirect(DataKey.KEY_OFFSET);
+            ByteView first = KvEnvironment.allocateDirect(DataKey.KEY_OFFSET);
             DataKey.encodePrefix(first, groupId, record.generation());
             boolean found = cursor.get(first, GetOp.MDB_SET_RANGE);
             while (found && belongsToSnapshot(cursor.key())) {

@@ -2,6 +2,7 @@ package io.flotilla.example.kv.store;
 
 import static java.util.Objects.requireNonNull;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.logdb.internal.LmdbCompaction;
 import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.StorageFullException;
@@ -24,8 +25,6 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.UnaryOperator;
 import org.agrona.DirectBuffer;
-import org.agrona.MutableDirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 import org.lmdbjava.CursorIterable;
 import org.lmdbjava.LmdbException;
@@ -51,7 +50,7 @@ public final class KvStore implements AutoCloseable {
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /** LMDB needs off-heap keys, and only garbage collection frees such buffers, so each thread reuses one. */
-    private static final ThreadLocal<MutableDirectBuffer> LOOKUP_KEY =
+    private static final ThreadLocal<ByteView> LOOKUP_KEY =
             ThreadLocal.withInitial(() -> KvEnvironment.allocateDirect(DataKey.MAX_BYTES));
 
     private final KvEnvironment environment;
@@ -250,8 +249,8 @@ public final class KvStore implements AutoCloseable {
 
     /** Encodes a key into this thread's buffer, which is valid until the next call. */
     static DirectBuffer encodeKey(DataKey key) {
-        MutableDirectBuffer buffer = LOOKUP_KEY.get();
-        return new UnsafeBuffer(buffer, 0, key.encode(buffer));
+        ByteView buffer = LOOKUP_KEY.get();
+        return new ByteView(buffer, 0, key.encode(buffer));
     }
 
     /**
@@ -530,8 +529,8 @@ public final class KvStore implements AutoCloseable {
     }
 
     private void commit(PendingLayer layer) {
-        MutableDirectBuffer key = KvEnvironment.allocateDirect(DataKey.MAX_BYTES);
-        UnsafeBuffer keyView = new UnsafeBuffer(0, 0);
+        ByteView key = KvEnvironment.allocateDirect(DataKey.MAX_BYTES);
+        ByteView keyView = new ByteView();
         try (Txn<DirectBuffer> txn = environment.beginWrite()) {
             for (Map.Entry<DataKey, KvValue> entry : layer.writes().entrySet()) {
                 keyView.wrap(key, 0, entry.getKey().encode(key));
@@ -554,10 +553,10 @@ public final class KvStore implements AutoCloseable {
     }
 
     static void writeRecord(KvEnvironment environment, Txn<DirectBuffer> txn, long groupId, GroupRecord record) {
-        MutableDirectBuffer key = KvEnvironment.allocateDirect(Long.BYTES);
+        ByteView key = KvEnvironment.allocateDirect(Long.BYTES);
         key.putLong(0, groupId, ByteOrder.BIG_ENDIAN);
         byte[] bytes = record.encode();
-        MutableDirectBuffer value = KvEnvironment.allocateDirect(bytes.length);
+        ByteView value = KvEnvironment.allocateDirect(bytes.length);
         value.putBytes(0, bytes);
         environment.groups.put(txn, key, value);
     }

@@ -1,12 +1,11 @@
 package io.flotilla.example.kv.store;
 
+import io.flotilla.buffer.ByteView;
 import io.flotilla.statemachine.StopSignal;
 import java.io.BufferedInputStream;
 import java.io.InputStream;
 import java.util.Map;
 import org.agrona.DirectBuffer;
-import org.agrona.MutableDirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.lmdbjava.Cursor;
 import org.lmdbjava.GetOp;
 import org.lmdbjava.LmdbException;
@@ -82,14 +81,14 @@ final class SnapshotRecovery {
 
     /** Deletes the generations that an interrupted recovery left behind. */
     static void removeLeftovers(KvEnvironment environment, Map<Long, GroupRecord> groups) {
-        MutableDirectBuffer from = KvEnvironment.allocateDirect(DataKey.KEY_OFFSET);
+        ByteView from = KvEnvironment.allocateDirect(DataKey.KEY_OFFSET);
         int prefixLength = DataKey.encodePrefix(from, 0, 0);
         while (true) {
             long groupId;
             int generation;
             try (Txn<DirectBuffer> txn = environment.beginRead();
                     Cursor<DirectBuffer> cursor = environment.data.openCursor(txn)) {
-                if (!cursor.get(new UnsafeBuffer(from, 0, prefixLength), GetOp.MDB_SET_RANGE)) {
+                if (!cursor.get(new ByteView(from, 0, prefixLength), GetOp.MDB_SET_RANGE)) {
                     return;
                 }
                 groupId = DataKey.groupOf(cursor.key());
@@ -104,7 +103,7 @@ final class SnapshotRecovery {
 
     /** Copies items in one transaction. Returns false at the end of the stream. */
     private boolean copyBatch(SnapshotFormat.Reader reader, int generation, StopSignal stop) throws Exception {
-        MutableDirectBuffer key = KvEnvironment.allocateDirect(DataKey.MAX_BYTES);
+        ByteView key = KvEnvironment.allocateDirect(DataKey.MAX_BYTES);
         long copiedBytes = 0;
         try (Txn<DirectBuffer> txn = environment.beginWrite()) {
             while (copiedBytes < TRANSACTION_BYTES) {
@@ -115,11 +114,11 @@ final class SnapshotRecovery {
                     return false;
                 }
                 int length = new DataKey(groupId, generation, item.key()).encode(key);
-                environment.put(txn, new UnsafeBuffer(key, 0, length), item.value());
+                environment.put(txn, new ByteView(key, 0, length), item.value());
                 if (item.value().hasTtl()) {
                     DataKey entry = new DataKey(
                             groupId, generation, ExpiryKey.of(item.value().expiresMs(), item.key()));
-                    environment.put(txn, new UnsafeBuffer(key, 0, entry.encode(key)), ExpiryKey.ENTRY);
+                    environment.put(txn, new ByteView(key, 0, entry.encode(key)), ExpiryKey.ENTRY);
                 }
                 byte[] value = item.value().value();
                 copiedBytes += length + (value == null ? 0 : value.length);
@@ -137,7 +136,7 @@ final class SnapshotRecovery {
     }
 
     private static boolean removeBatch(KvEnvironment environment, long groupId, int generation) {
-        MutableDirectBuffer prefix = KvEnvironment.allocateDirect(DataKey.KEY_OFFSET);
+        ByteView prefix = KvEnvironment.allocateDirect(DataKey.KEY_OFFSET);
         DataKey.encodePrefix(prefix, groupId, generation);
         try (Txn<DirectBuffer> txn = environment.beginWrite()) {
             int removed = 0;

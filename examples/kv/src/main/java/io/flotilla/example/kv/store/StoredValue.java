@@ -2,12 +2,12 @@ package io.flotilla.example.kv.store;
 
 import static java.util.Objects.requireNonNull;
 
+import io.flotilla.buffer.ByteView;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
 import org.agrona.DirectBuffer;
-import org.agrona.MutableDirectBuffer;
 
 /**
  * The LMDB encoding of a {@link KvValue}. Big-endian.
@@ -31,7 +31,7 @@ final class StoredValue {
     }
 
     /** Writes the {@link #length} bytes of a value that is not absent. */
-    static void encode(DirectBuffer key, KvValue value, MutableDirectBuffer place) {
+    static void encode(DirectBuffer key, KvValue value, ByteView place) {
         byte[] bytes = requireNonNull(value.value());
         if (value.hasTtl()) {
             ByteBuffer body = ByteBuffer.allocate(Long.BYTES + bytes.length);
@@ -46,7 +46,7 @@ final class StoredValue {
     }
 
     /** Writes a value of {@code VALUE_OFFSET + bytes.length} bytes. */
-    static void encode(DirectBuffer key, long revision, byte[] bytes, MutableDirectBuffer place) {
+    static void encode(DirectBuffer key, long revision, byte[] bytes, ByteView place) {
         place.putLong(0, revision, ByteOrder.BIG_ENDIAN);
         place.putInt(CHECKSUM_OFFSET, checksum(key, revision, bytes), ByteOrder.BIG_ENDIAN);
         place.putBytes(VALUE_OFFSET, bytes);

@@ -3,6 +3,7 @@ package io.flotilla.example.kv.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.buffer.ByteView;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
@@ -15,7 +16,6 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.LongRange;
 import net.jqwik.api.constraints.Size;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /** Commands and snapshot streams survive a round trip, and damaged ones are refused. */
 class FormatProperties {
@@ -27,7 +27,7 @@ class FormatProperties {
             @ForAll @IntRange(max = 9) int margin)
             throws KvStoreException {
         byte[] encoded = (delete ? KvCommand.delete(key) : KvCommand.put(key, value)).encode();
-        UnsafeBuffer buffer = new UnsafeBuffer(new byte[encoded.length + 2 * margin]);
+        ByteView buffer = new ByteView(new byte[encoded.length + 2 * margin]);
         buffer.putBytes(margin, encoded);
 
         KvCommand read = KvCommand.decode(buffer, margin, encoded.length);
@@ -39,7 +39,7 @@ class FormatProperties {
     @Property
     void commandReaderThrowsOnlyTypedErrors(@ForAll byte[] bytes) {
         try {
-            KvCommand command = KvCommand.decode(new UnsafeBuffer(bytes), 0, bytes.length);
+            KvCommand command = KvCommand.decode(new ByteView(bytes), 0, bytes.length);
             assertThat(command.encode()).isEqualTo(bytes);
         } catch (KvStoreException expected) {
             assertThat(expected).hasMessageContaining("key-value command");
@@ -62,8 +62,8 @@ class FormatProperties {
 
     @Example
     void storedValueOfFormatTwoStaysAsItIs() throws Exception {
-        UnsafeBuffer key = new UnsafeBuffer(new byte[] {0, 0, 0, 0, 0, 0, 0, 3, 0, 0, 0, 0, 'k'});
-        UnsafeBuffer stored = new UnsafeBuffer(new byte[StoredValue.VALUE_OFFSET + 2]);
+        ByteView key = new ByteView(new byte[] {0, 0, 0, 0, 0, 0, 0, 3, 0, 0, 0, 0, 'k'});
+        ByteView stored = new ByteView(new byte[StoredValue.VALUE_OFFSET + 2]);
         StoredValue.encode(key, 7, new byte[] {'v', 'w'}, stored);
 
         assertThat(HexFormat.of().formatHex(stored.byteArray())).isEqualTo("0000000000000007" + "848b1125" + "7677");
@@ -77,15 +77,14 @@ class FormatProperties {
             @ForAll @IntRange(min = 0) int position)
             throws Exception {
         byte[] stored = new byte[StoredValue.VALUE_OFFSET + value.length];
-        StoredValue.encode(new UnsafeBuffer(key), revision, value, new UnsafeBuffer(stored));
-        assertThat(StoredValue.decode(new UnsafeBuffer(key), new UnsafeBuffer(stored)))
-                .isEqualTo(new KvValue(value, revision));
+        StoredValue.encode(new ByteView(key), revision, value, new ByteView(stored));
+        assertThat(StoredValue.decode(new ByteView(key), new ByteView(stored))).isEqualTo(new KvValue(value, revision));
 
         int bit = position % (8 * (key.length + stored.length));
         byte[] changed = bit < 8 * key.length ? key : stored;
         int at = bit < 8 * key.length ? bit : bit - 8 * key.length;
         changed[at / 8] ^= (byte) (1 << at % 8);
-        assertThatThrownBy(() -> StoredValue.decode(new UnsafeBuffer(key), new UnsafeBuffer(stored)))
+        assertThatThrownBy(() -> StoredValue.decode(new ByteView(key), new ByteView(stored)))
                 .isInstanceOf(KvStoreException.class)
                 .hasMessageContaining("checksum");
     }

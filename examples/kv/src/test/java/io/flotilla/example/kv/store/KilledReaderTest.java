@@ -3,6 +3,7 @@ package io.flotilla.example.kv.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.example.infrastructure.ChildJvm;
+import io.flotilla.logdb.internal.ByteViewProxy;
 import io.flotilla.statemachine.testkit.CommandList;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,7 +13,6 @@ import org.agrona.DirectBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.lmdbjava.DirectBufferProxy;
 import org.lmdbjava.Env;
 import org.lmdbjava.EnvFlags;
 import org.lmdbjava.Txn;
@@ -31,7 +31,7 @@ class KilledReaderTest {
         private Tool() {}
 
         public static void main(String[] arguments) throws IOException {
-            try (Env<DirectBuffer> env = Env.builder(DirectBufferProxy.PROXY_DB)
+            try (Env<DirectBuffer> env = Env.builder(ByteViewProxy.INSTANCE)
                             .flags(EnvFlags.MDB_RDONLY_ENV, EnvFlags.MDB_NOTLS)
                             .open(Path.of(arguments[0]));
                     Txn<DirectBuffer> txn = env.txnRead()) {

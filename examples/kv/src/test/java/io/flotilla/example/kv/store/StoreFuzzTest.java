@@ -3,8 +3,8 @@ package io.flotilla.example.kv.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
+import io.flotilla.buffer.ByteView;
 import io.flotilla.testkit.AllocationMeter;
-import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
 
 /**
@@ -23,7 +23,7 @@ class StoreFuzzTest {
 
     private static void commandOrRefusal(byte[] bytes) {
         try {
-            KvCommand command = KvCommand.decode(new UnsafeBuffer(bytes), 0, bytes.length);
+            KvCommand command = KvCommand.decode(new ByteView(bytes), 0, bytes.length);
             assertThat(command.encode()).isEqualTo(bytes);
         } catch (KvStoreException e) {
             assertThat(e).hasMessageContaining("key-value command");
