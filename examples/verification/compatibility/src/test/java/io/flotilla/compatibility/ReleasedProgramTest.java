@@ -29,6 +29,7 @@ class ReleasedProgramTest {
     /** The program of 0.11 has also written the data of 0.12 and 0.13. Those archives omit the ballast files. */
     @ParameterizedTest
     @CsvSource({
+        "6ce2ddc8, 24791eb7",
         "0abd0ebb, 24791eb7",
         "b036e4cc, 24791eb7",
         "564c5f91, 24791eb7",

@@ -16,6 +16,7 @@ import io.flotilla.shards.PartitionMachine;
 import io.flotilla.shards.ShardServer;
 import io.flotilla.shards.ShardService;
 import io.flotilla.statemachine.Result;
+import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.transport.NettyTransport;
 import io.flotilla.transport.NettyTransportConfig;
 import java.nio.ByteBuffer;
@@ -35,9 +36,9 @@ final class ReleasedService implements AutoCloseable {
 
     final List<ServerSettings> settings;
     final ClusterClient client;
+    final List<ClusterServer> servers = new ArrayList<>();
 
     private final List<Runnable> storeClosers = new ArrayList<>();
-    private final List<ClusterServer> servers = new ArrayList<>();
 
     /** Stores each command under its revision, so a read shows their order and any repetition. */
     static class Journal implements PartitionMachine {
@@ -107,6 +108,13 @@ final class ReleasedService implements AutoCloseable {
                     .groups(groups)
                     .start());
         }
+        awaitReady();
+    }
+
+    /** Starts plain groups whose state machines need no store. */
+    void startPlain(StateMachineFactory machines, int groups) {
+        settings.forEach(each ->
+                servers.add(ClusterServer.builder(each, machines).groups(groups).start()));
         awaitReady();
     }
 

@@ -59,7 +59,8 @@ class ReleasedTaggedDataTest {
                 "24791eb7",
                 "564c5f91",
                 "b036e4cc",
-                "0abd0ebb"
+                "0abd0ebb",
+                "6ce2ddc8"
             })
     void everyNodeHasEveryValueRevisionAndTtl(String release) throws Exception {
         JsonObject saved = unpack(release);
@@ -89,7 +90,8 @@ class ReleasedTaggedDataTest {
         "24791eb7, false",
         "564c5f91, false",
         "b036e4cc, false",
-        "0abd0ebb, false"
+        "0abd0ebb, false",
+        "6ce2ddc8, false"
     })
     void backupIsRestoredWithEveryValueRevisionAndTtl(String release, boolean regroups) throws Exception {
         JsonObject expected = unpack(release).getAsJsonObject("backup");
