@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Groups by name, such as one for each tenant. A name has one group at a time, and a group keeps its name. The cluster
- * needs the group registry, and its first name ends the way back to release 0.12.
+ * needs the group registry.
  *
  * <pre>{@code
  * NamedGroups tenants = NamedGroups.of(client);

@@ -15,22 +15,19 @@ import org.jspecify.annotations.Nullable;
  * A subscription's request for the executed commands of a group. Between hosts it is a host call. Little endian:
  *
  * <pre>
- * request  i64 groupId, i64 fromIndex, i32 waitMs, i32 maxBytes
- * batch    i64 groupUid, i64 nextIndex, i32 nextBytes, u8 gap, u8 length, leader's host id, then to the end:
+ * request  i64 incarnation, i64 history, i64 groupId, i64 fromIndex, i32 waitMs, i32 maxBytes
+ * batch    i64 incarnation, i64 history, i64 groupUid, i64 nextIndex, i32 nextBytes, u8 gap,
+ *          u8 length, leader's host id, then to the end:
  *          i64 index, i64 term, i64 sessionId (0 for none), i64 sequence, i32 length, command
  * </pre>
- *
- * <p>In the format {@link Format#POSITION}, both begin with a further i64 incarnation and i64 history.
  *
  * @param waitMs how long the replica may wait for the next entry to be applied
  * @param maxBytes limits the size of the commands, even if the batch is then empty
  */
-public record LogFetch(long groupId, LogPosition from, int waitMs, int maxBytes, Format format) {
-    /** The host call in the format {@link Format#POSITION}. */
+public record LogFetch(long groupId, LogPosition from, int waitMs, int maxBytes) {
+    /** The name of the host call. */
     public static final String SERVICE = "flotilla.log.follow";
 
-    /** The host call in the format {@link Format#INDEX}. */
-    public static final String INDEX_SERVICE = "flotilla.log.fetch";
     /** The {@code waitMs} of a local fetch, which waits as long as the replica is active. Invalid between hosts. */
     public static final int NO_TIMEOUT = -1;
 
@@ -46,33 +43,9 @@ public record LogFetch(long groupId, LogPosition from, int waitMs, int maxBytes,
     /** The highest valid {@code waitMs}. */
     public static final int MAX_WAIT_MS = 60_000;
 
-    private static final int REQUEST_BYTES = 2 * Long.BYTES + 2 * Integer.BYTES;
-    private static final int BATCH_HEADER_BYTES = 2 * Long.BYTES + Integer.BYTES + 2;
+    private static final int REQUEST_BYTES = 4 * Long.BYTES + 2 * Integer.BYTES;
+    private static final int BATCH_HEADER_BYTES = 4 * Long.BYTES + Integer.BYTES + 2;
     private static final int COMMAND_HEADER_BYTES = 4 * Long.BYTES + Integer.BYTES;
-
-    /** How a request and its batch give their positions. */
-    public enum Format {
-        /** With their histories. */
-        POSITION(2 * Long.BYTES),
-        /** As bare indexes, for the subscribers of release 0.12. */
-        INDEX(0);
-
-        private final int historyBytes;
-
-        Format(int historyBytes) {
-            this.historyBytes = historyBytes;
-        }
-
-        private ByteBuffer begin(LogPosition position, byte[] target) {
-            ByteBuffer out = wrap(target);
-            return this == INDEX ? out : out.putLong(position.incarnation()).putLong(position.history());
-        }
-
-        /** Reads what {@link #begin} has written. The result's index means nothing. */
-        private LogPosition readHistory(ByteBuffer in) {
-            return this == INDEX ? LogPosition.START : new LogPosition(1, in.getLong(), in.getLong());
-        }
-    }
 
     /** Why a replica cannot continue from the requested position. */
     public enum Gap {
@@ -115,7 +88,7 @@ public record LogFetch(long groupId, LogPosition from, int waitMs, int maxBytes,
 
     /** Whether a host call is a fetch, whose answer may be as large as any command. */
     public static boolean isService(String name) {
-        return name.equals(SERVICE) || name.equals(INDEX_SERVICE);
+        return name.equals(SERVICE);
     }
 
     /** Returns another position in the same history. */
@@ -125,12 +98,12 @@ public record LogFetch(long groupId, LogPosition from, int waitMs, int maxBytes,
 
     /** Returns this fetch, with a shorter wait if it exceeds the limit. */
     public LogFetch withWaitOfAtMost(int limitMs) {
-        return new LogFetch(groupId, from, Math.min(waitMs, limitMs), maxBytes, format);
+        return new LogFetch(groupId, from, Math.min(waitMs, limitMs), maxBytes);
     }
 
     public byte[] encode() {
-        byte[] bytes = new byte[format.historyBytes + REQUEST_BYTES];
-        format.begin(from, bytes)
+        byte[] bytes = new byte[REQUEST_BYTES];
+        begin(from, bytes)
                 .putLong(groupId)
                 .putLong(from.nextIndex())
                 .putInt(waitMs)
@@ -145,8 +118,8 @@ public record LogFetch(long groupId, LogPosition from, int waitMs, int maxBytes,
         for (LogEntry entry : batch.commands) {
             length += COMMAND_HEADER_BYTES + entry.command().length;
         }
-        byte[] bytes = new byte[format.historyBytes + length];
-        ByteBuffer out = format.begin(batch.next, bytes);
+        byte[] bytes = new byte[length];
+        ByteBuffer out = begin(batch.next, bytes);
         out.putLong(batch.groupUid)
                 .putLong(batch.next.nextIndex())
                 .putInt(batch.nextBytes)
@@ -161,11 +134,11 @@ public record LogFetch(long groupId, LogPosition from, int waitMs, int maxBytes,
     }
 
     /** Decodes a request. Throws {@link FlotillaException.InvalidRequest} if it is malformed. */
-    public static LogFetch decode(byte[] bytes, Format format) {
-        require(bytes.length == format.historyBytes + REQUEST_BYTES, "request length", bytes.length);
+    public static LogFetch decode(byte[] bytes) {
+        require(bytes.length == REQUEST_BYTES, "request length", bytes.length);
         ByteBuffer in = wrap(bytes);
-        LogPosition history = format.readHistory(in);
-        LogFetch fetch = new LogFetch(in.getLong(), withIndex(history, in.getLong()), in.getInt(), in.getInt(), format);
+        LogPosition history = readHistory(in);
+        LogFetch fetch = new LogFetch(in.getLong(), withIndex(history, in.getLong()), in.getInt(), in.getInt());
         require(fetch.waitMs >= 0 && fetch.waitMs <= MAX_WAIT_MS, "waitMs", fetch.waitMs);
         require(
                 fetch.maxBytes >= 1 && (fetch.maxBytes <= LARGE_IS_NEXT || fetch.maxBytes == LARGE_BYTES),
@@ -176,9 +149,9 @@ public record LogFetch(long groupId, LogPosition from, int waitMs, int maxBytes,
 
     /** Decodes the response to this request. Throws {@link FlotillaException.InvalidRequest} if it is malformed. */
     public Batch decodeBatch(byte[] bytes) {
-        require(bytes.length >= format.historyBytes + BATCH_HEADER_BYTES, "batch length", bytes.length);
+        require(bytes.length >= BATCH_HEADER_BYTES, "batch length", bytes.length);
         ByteBuffer in = wrap(bytes);
-        LogPosition history = format.readHistory(in);
+        LogPosition history = readHistory(in);
         long groupUid = in.getLong();
         long nextIndex = in.getLong();
         require(nextIndex >= from.nextIndex(), "nextIndex", nextIndex);
@@ -195,6 +168,15 @@ public record LogFetch(long groupId, LogPosition from, int waitMs, int maxBytes,
             commands.add(entry);
         }
         return new Batch(groupUid, withIndex(history, nextIndex), nextBytes, gap, leader, commands);
+    }
+
+    private static ByteBuffer begin(LogPosition position, byte[] target) {
+        return wrap(target).putLong(position.incarnation()).putLong(position.history());
+    }
+
+    /** Reads what {@link #begin} has written. The result's index means nothing. */
+    private static LogPosition readHistory(ByteBuffer in) {
+        return new LogPosition(1, in.getLong(), in.getLong());
     }
 
     private static LogEntry readCommand(ByteBuffer in, LogPosition history) {

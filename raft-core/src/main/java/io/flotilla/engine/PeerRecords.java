@@ -61,7 +61,6 @@ record PeerRecords(
             return;
         }
         String hostId = remote.hostId();
-        incarnations.setLevel(hostId, remote.maxVersion());
         recordFeatures(remote);
         pin(hostId, remote.storeIncarnation());
         if (addresses.onHandshake(remote)) {

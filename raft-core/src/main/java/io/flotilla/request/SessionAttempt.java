@@ -11,7 +11,6 @@ import org.jspecify.annotations.Nullable;
  * Owned by the thread that routes it.
  */
 public final class SessionAttempt extends Proposal {
-    private final boolean isRepetition;
     /** Null unless the command keeps its order. */
     private @Nullable CommandPath path;
 
@@ -19,18 +18,17 @@ public final class SessionAttempt extends Proposal {
     private boolean wasChecked;
     private volatile boolean isPassed;
 
-    public SessionAttempt(long groupId, byte[] entry, long timeoutNs, boolean isRepetition) {
-        this(groupId, entry, timeoutNs, Routing.FORWARD, isRepetition);
+    public SessionAttempt(long groupId, byte[] entry, long timeoutNs) {
+        this(groupId, entry, timeoutNs, Routing.FORWARD);
     }
 
-    private SessionAttempt(long groupId, byte[] entry, long timeoutNs, Routing routing, boolean isRepetition) {
+    private SessionAttempt(long groupId, byte[] entry, long timeoutNs, Routing routing) {
         super(groupId, EntryKind.SESSION, entry, timeoutNs, routing, 0);
-        this.isRepetition = isRepetition;
     }
 
     /** A client's attempt on its relay. It does not wait for a leader, and may be a repetition. */
     public static SessionAttempt relayed(long groupId, byte[] entry, long timeoutNs, CommandPath path) {
-        SessionAttempt attempt = new SessionAttempt(groupId, entry, timeoutNs, Routing.FORWARD_OR_FAIL, true);
+        SessionAttempt attempt = new SessionAttempt(groupId, entry, timeoutNs, Routing.FORWARD_OR_FAIL);
         attempt.setPath(path);
         return attempt;
     }
@@ -39,10 +37,6 @@ public final class SessionAttempt extends Proposal {
     public static FlotillaException outOfTurn() {
         return new FlotillaException.LeadershipLost(
                 Outcome.NOT_APPLIED, "earlier commands of the group have yet to reach its leader: nothing was sent");
-    }
-
-    public boolean isRepetition() {
-        return isRepetition;
     }
 
     public boolean isOrdered() {

@@ -355,12 +355,8 @@ class FeatureFormatsTest {
                         RecordKeys.featuresKey("b")))
                 .containsExactly("settings/7", "sessions/7", "destroyed/7", "cleanup/7", "features/b");
         assertThat(List.of(
-                        Handshake.EXPECTED_BY_012,
-                        GroupFeatures.SESSIONS,
-                        GroupFeatures.LEASES,
-                        GroupFeatures.WITNESSES,
-                        GroupFeatures.DESTROY))
-                .containsExactly(0x313b10b5L, 256L, 512L, 1024L, 2048L);
+                        GroupFeatures.SESSIONS, GroupFeatures.LEASES, GroupFeatures.WITNESSES, GroupFeatures.DESTROY))
+                .containsExactly(256L, 512L, 1024L, 2048L);
         assertThat(List.of(Limits.MAX_SESSIONS, Limits.SESSION_WINDOW)).containsExactly(4096, 1024);
     }
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class LogFetchTest {
-    private final LogFetch fetch = new LogFetch(7, LogPosition.ofIndex(5), 1000, 256, LogFetch.Format.INDEX);
+    private final LogFetch fetch = new LogFetch(7, LogPosition.ofIndex(5), 1000, 256);
     private final LogFetch.Batch batch = new LogFetch.Batch(
             9,
             LogPosition.ofIndex(7),
@@ -24,21 +24,23 @@ class LogFetchTest {
 
     @Test
     void valuesEncodeToTheirGoldenBytesAndBack() {
-        assertThat(fetch.encode()).asHexString().isEqualTo("07000000000000000500000000000000E803000000010000");
+        assertThat(fetch.encode())
+                .asHexString()
+                .isEqualTo("00".repeat(16) + "07000000000000000500000000000000E803000000010000");
         assertThat(fetch.encodeBatch(batch))
                 .asHexString()
-                .isEqualTo("0900000000000000070000000000000050000000000161"
+                .isEqualTo("00".repeat(16) + "0900000000000000070000000000000050000000000161"
                         + "06000000000000000200000000000000030000000000000004000000000000000100000008");
-        assertThat(LogFetch.decode(fetch.encode(), fetch.format())).isEqualTo(fetch);
+        assertThat(LogFetch.decode(fetch.encode())).isEqualTo(fetch);
         assertThat(fetch.decodeBatch(fetch.encodeBatch(batch)))
                 .usingRecursiveComparison()
                 .isEqualTo(batch);
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 21, 22, 25, 58, 59, 61})
+    @ValueSource(ints = {0, 24, 37, 38, 41, 74, 75, 77})
     void wrongLengthIsRejected(int length) {
-        assertThatThrownBy(() -> LogFetch.decode(Arrays.copyOf(fetch.encode(), length), fetch.format()))
+        assertThatThrownBy(() -> LogFetch.decode(Arrays.copyOf(fetch.encode(), length)))
                 .isInstanceOf(FlotillaException.InvalidRequest.class);
         assertThatThrownBy(() -> fetch.decodeBatch(Arrays.copyOf(fetch.encodeBatch(batch), length)))
                 .isInstanceOf(FlotillaException.InvalidRequest.class);
@@ -46,7 +48,7 @@ class LogFetchTest {
 
     @Test
     void positionsPutTheirHistoryFirst() {
-        LogFetch named = new LogFetch(7, new LogPosition(5, 10, 11), 1000, 256, LogFetch.Format.POSITION);
+        LogFetch named = new LogFetch(7, new LogPosition(5, 10, 11), 1000, 256);
         var replaced = new LogFetch.Batch(9, new LogPosition(5, 12, 13), 0, LogFetch.Gap.REPLACED, "", List.of());
 
         assertThat(named.encode())
@@ -55,7 +57,7 @@ class LogFetchTest {
         assertThat(named.encodeBatch(replaced))
                 .asHexString()
                 .isEqualTo("0C000000000000000D00000000000000" + "09000000000000000500000000000000000000000200");
-        assertThat(LogFetch.decode(named.encode(), named.format())).isEqualTo(named);
+        assertThat(LogFetch.decode(named.encode())).isEqualTo(named);
         assertThat(named.decodeBatch(named.encodeBatch(replaced))).isEqualTo(replaced);
     }
 

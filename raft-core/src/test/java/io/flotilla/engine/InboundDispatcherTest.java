@@ -20,6 +20,7 @@ import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.internal.StorePoint;
 import io.flotilla.spi.AgentRunner;
+import io.flotilla.spi.BadFrameException;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.EngineAgent;
 import io.flotilla.spi.FrameParts;
@@ -35,6 +36,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.agrona.ExpandableArrayBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -171,8 +173,8 @@ class InboundDispatcherTest {
 
     @Test
     void peerWithALevelInCommonIsAccepted() throws HandshakeRefusedException {
-        assertThat(accept(withLevels(1, 1, GroupFeatures.known()), null, null))
-                .as("release 0.12")
+        assertThat(accept(withLevels(1, 2, GroupFeatures.known()), null, null))
+                .as("release 0.13")
                 .isEqualTo("h2");
         assertThat(accept(withLevels(2, 3, 0), null, null))
                 .as("the next release")
@@ -181,13 +183,33 @@ class InboundDispatcherTest {
     }
 
     @Test
-    void peerOfRelease010IsRefusedWithTheRemedy() {
-        Handshake old = withLevels(1, 1, GroupFeatures.known() & ~GroupFeatures.SHARD_FORMAT_5);
+    void peerBeforeRelease013IsRefusedWithTheRemedy() {
+        Handshake old = withLevels(1, 1, GroupFeatures.known());
 
         assertRefused(old, "h2", null, Reason.VERSION);
         assertThatThrownBy(() -> accept(old, null, null))
                 .hasMessageContainingAll(
-                        "host h2 runs release 0.10 or older", "stop all hosts", "one release at a time");
+                        "host h2 runs a release before 0.13", "stop all hosts", "one release at a time");
+        assertThat(engine.network().incarnations().knownPeers()).isEmpty();
+    }
+
+    /** A recovery takes this reason of a bare host for a sign of life. */
+    @Test
+    void probeOfAnOlderReleaseFindsTheHostRunning() {
+        assertRefused(new Handshake(1, 1, "sim", "h2", 5, 0, Lane.MESSAGES, 0, 0, "h1"), null, null, Reason.LIMITS);
+    }
+
+    /** Release 0.13 has the levels 1 and 2, and calls no peer whose features are 0. */
+    @Test
+    void handshakeSuitsRelease013() throws BadFrameException {
+        byte[] bytes = transport.listener().handshake("h2");
+        ExpandableArrayBuffer frame = new ExpandableArrayBuffer();
+        frame.putBytes(0, bytes);
+
+        Handshake own = HandshakeCodec.decode(frame, 0, bytes.length);
+
+        assertThat(own.minVersion()).isEqualTo(2);
+        assertThat(own.features() & GroupFeatures.known()).isEqualTo(GroupFeatures.known());
     }
 
     private static Handshake withLevels(int min, int max, long features) {

@@ -38,19 +38,15 @@ final class CommandPause {
     static final class Missed extends Exception {
         private static final long serialVersionUID = 1;
 
-        /** False if another try would end alike. */
-        final boolean mayPass;
-
         /** The server that has failed or was too slow; empty if the cause is another. */
         final String server;
 
-        Missed(String reason, boolean mayPass) {
-            this(reason, mayPass, "");
+        Missed(String reason) {
+            this(reason, "");
         }
 
-        Missed(String reason, boolean mayPass, String server) {
+        Missed(String reason, String server) {
             super(reason);
-            this.mayPass = mayPass;
             this.server = server;
         }
     }
@@ -64,7 +60,7 @@ final class CommandPause {
     static boolean cutAll(AdminCaller caller, List<Servers> groups, String prefix) throws Missed {
         for (Servers group : groups) {
             if (group.leader.isEmpty()) {
-                throw new Missed("group " + group.groupId + " has no leader", true);
+                throw new Missed("group " + group.groupId + " has no leader");
             }
         }
         Map<String, List<Long>> leaders = by(groups, Servers::leader);
@@ -94,9 +90,9 @@ final class CommandPause {
     /** A position is null if its server has not reported it. */
     static void check(long groupId, @Nullable Position paused, @Nullable Position cut) throws Missed {
         if (paused == null || cut == null || cut.term() > paused.term()) {
-            throw new Missed("the leader of group " + groupId + " has changed", true);
+            throw new Missed("the leader of group " + groupId + " has changed");
         } else if (cut.index() > paused.index()) {
-            throw new Missed("group " + groupId + " was not cut within the pause of 2 s", true);
+            throw new Missed("group " + groupId + " was not cut within the pause of 2 s");
         }
     }
 
@@ -121,12 +117,10 @@ final class CommandPause {
                     return null;
                 }
                 all.putAll(positions);
-            } catch (FlotillaException.Unsupported e) {
-                throw new Missed(server + " runs release 0.12", false);
             } catch (FlotillaException.DeadlineExceeded e) {
-                throw new Missed(server + " has not answered within the pause of 2 s", true, answer.getKey());
+                throw new Missed(server + " has not answered within the pause of 2 s", answer.getKey());
             } catch (FlotillaException e) {
-                throw new Missed(server + " has failed: " + e.getMessage(), true, answer.getKey());
+                throw new Missed(server + " has failed: " + e.getMessage(), answer.getKey());
             }
         }
         return all;

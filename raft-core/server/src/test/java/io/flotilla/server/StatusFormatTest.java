@@ -12,17 +12,6 @@ class StatusFormatTest {
         {"ready":true,"release":"any","problems":["one","two"],"warnings":["two"],"pendingWork":[]%s}""";
 
     @Test
-    void statusOfTheLastReleaseHasProblemsWithoutAKind() {
-        ClusterStatus status = Json.decode("""
-        {"deployment":"d","answeredBy":"a","problems":["three"],"clusterId":"","systemGroups":[],"warnings":[],
-        "unknown":[],"servers":[{"id":"a","up":true,"report":%s}]}""".formatted(REPORT.formatted("")), ClusterStatus.class);
-
-        assertThat(status.problemValues()).containsExactly(Problem.of(ProblemKind.UNKNOWN, "three"));
-        assertThat(status.servers().getFirst().report().problemValues())
-                .containsExactly(Problem.of(ProblemKind.UNKNOWN, "one"), Problem.of(ProblemKind.WARNING, "two"));
-    }
-
-    @Test
     void kindOfALaterReleaseIsUnknownAndKeepsItsFields() {
         ClusterStatus.Report report = Json.decode(REPORT.formatted("""
         ,"problemValues":[{"kind":"NEW_KIND","group":7,"host":"b","text":"one"},{"kind":"STUCK","text":"two"}]"""), ClusterStatus.Report.class);

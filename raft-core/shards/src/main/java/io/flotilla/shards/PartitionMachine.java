@@ -65,7 +65,7 @@ public interface PartitionMachine {
      * Runs in place of {@code onFailure}, which the default calls, and may write. <b>If it writes, emits or sends
      * anything for a message, it has settled that message, which then does not return to its sender.</b>
      *
-     * <p>Move an {@code onFailure} of release 0.12 that writes to this method, whole. Change it only under a new
+     * <p>Move an {@code onFailure} that writes to this method, whole. Change it only under a new
      * application version, so that the log replays unchanged.
      */
     default Result compensate(PartitionCommand command, Exception failure, Partition partition) throws Exception {

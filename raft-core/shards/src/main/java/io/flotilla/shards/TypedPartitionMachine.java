@@ -46,7 +46,7 @@ public abstract class TypedPartitionMachine<C, Q, R> implements PartitionMachine
      * Runs in place of {@code reject}, which the default calls, and may write. <b>If it writes, emits or sends anything
      * for a message, it has settled that message, which then does not return to its sender.</b>
      *
-     * <p>Move a {@code reject} of release 0.12 that writes to this method, whole. Change it only under a new
+     * <p>Move a {@code reject} that writes to this method, whole. Change it only under a new
      * application version, so that the log replays unchanged.
      */
     protected R rejectAndCompensate(C command, Exception failure, Partition partition) throws Exception {

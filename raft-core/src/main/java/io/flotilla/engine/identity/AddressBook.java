@@ -2,7 +2,6 @@ package io.flotilla.engine.identity;
 
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.StoredRecord.AddressRecord;
-import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.Member;
 import io.flotilla.model.Membership;
 import io.flotilla.model.internal.AdvertisedAddress;
@@ -77,7 +76,6 @@ public final class AddressBook {
     private TreeSet<String> renewed = new TreeSet<>();
 
     private @Nullable Membership lastMembership;
-    private boolean hasNames;
     /** The addresses last passed to the transport, by host. No list is empty. */
     private SortedMap<String, List<String>> published = new TreeMap<>();
 
@@ -198,18 +196,12 @@ public final class AddressBook {
         transport.setAllAddresses(published);
     }
 
-    /** Whether a membership of this host is one that release 0.12 cannot read. */
-    public synchronized boolean hasNames() {
-        return hasNames;
-    }
-
     /** Learns addresses from the committed membership of a local group. */
     public synchronized void onMembership(Membership membership) {
         if (membership.equals(lastMembership)) {
             return; // most groups share their membership
         }
         lastMembership = membership;
-        hasNames |= membership.features().supports(GroupFeatures.NAMES);
         boolean changed = false;
         for (Member member : membership.members().values()) {
             String host = member.hostId();

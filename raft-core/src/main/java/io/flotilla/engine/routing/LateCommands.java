@@ -40,8 +40,6 @@ final class LateCommands {
     private static final int PROBED_SWEEPS = 5;
     /** After this many sweeps, the leader is asked whether it has the entry. */
     private static final int CHECKED_SWEEPS = 15;
-    /** The protocol level from which a leader answers that question for session entries. */
-    private static final int CHECK_LEVEL = 2;
     /** Limits the groups whose leader is looked up at once, and so the traffic in overload. */
     private static final int MAX_LOOKUPS = 256;
 
@@ -159,10 +157,7 @@ final class LateCommands {
         }
         if (!isSessionEntry(request) || requestId >= sweptIds[CHECKED_SWEEPS] || sweeps % PROBED_SWEEPS != 0) {
             // An attempt that holds up its session is checked at every sweep.
-            if (request instanceof SessionAttempt attempt
-                    && attempt.delaysOthers()
-                    && !attempt.isLarge()
-                    && peers.incarnations().hasLevel(host, CHECK_LEVEL)) {
+            if (request instanceof SessionAttempt attempt && attempt.delaysOthers() && !attempt.isLarge()) {
                 attempt.onChecked();
                 sendCheck(requestId, request, host);
             }
@@ -172,7 +167,10 @@ final class LateCommands {
             lookForOtherLeader(request.groupId(), host);
         }
         // A check could overtake the pieces of a large command.
-        return Forwarding.largePayload(request) == null ? checkForLoss(requestId, request, host) : null;
+        if (Forwarding.largePayload(request) == null) {
+            sendCheck(requestId, request, host);
+        }
+        return null;
     }
 
     /** A leader whose step worker hangs is heard, but answers nothing. */
@@ -185,18 +183,7 @@ final class LateCommands {
         }
     }
 
-    /** A full queue drops frames and keeps the connection. */
-    private @Nullable String checkForLoss(long requestId, Request request, String host) {
-        if (!peers.incarnations().hasLevel(host, CHECK_LEVEL)) {
-            // Such a leader cannot tell. Only the first attempt ends, so that a slow leader can answer the second.
-            return request instanceof SessionAttempt attempt && !attempt.isRepetition()
-                    ? "the leader's host " + host + " has not answered in time"
-                    : null;
-        }
-        sendCheck(requestId, request, host);
-        return null;
-    }
-
+    /** Asks whether the entry was lost, because a full queue drops frames and keeps the connection. */
     private void sendCheck(long requestId, Request request, String host) {
         HostRequest check = new HostRequest.QueryCheck(requestId, request.groupId(), 0, 0);
         if (outbound.sender(host).tryAcquire(Priority.FRESH, RequestCodec.length(check))) {

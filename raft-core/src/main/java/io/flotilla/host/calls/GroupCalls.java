@@ -32,7 +32,6 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Calls that work on any host: they use the local replica if there is one, and otherwise the leader's. Thread safe. */
@@ -199,30 +198,12 @@ public final class GroupCalls implements SessionOpener {
         return committed != null && committed.membership().features().supports(feature);
     }
 
-    /** Records that the group uses sessions. Needs no message if the local replica knows that already. */
-    public CompletableFuture<@Nullable Void> useSessions(long groupId, Duration timeout) {
-        return usesFeature(groupId, GroupFeatures.SESSIONS)
-                ? CompletableFuture.completedFuture(null)
-                : useFeature(groupId, GroupFeatures.SESSIONS, 0, timeout);
-    }
-
-    /** A leader records the feature with the first opening. One of release 0.12 refuses it, and must be asked. */
+    /** A leader records the feature with the first opening. */
     @Override
     public CompletableFuture<Session> openSession(long groupId, boolean isManaged, Duration timeout) {
-        long deadlineNs = requests.nowNs() + Request.timeoutNs(timeout);
         long token = SessionEntry.newToken(nextToken(), isManaged);
-        Supplier<CompletableFuture<Session>> opening =
-                () -> SessionOpener.open(requests, groupId, token, deadlineNs - requests.nowNs());
-        CompletableFuture<Session> opened = opening.get()
-                .exceptionallyCompose(cause -> cause instanceof FlotillaException.SessionExpired
-                        ? useFeature(
-                                        groupId,
-                                        GroupFeatures.SESSIONS,
-                                        0,
-                                        Duration.ofNanos(deadlineNs - requests.nowNs()))
-                                .thenCompose(nothing -> opening.get())
-                        : CompletableFuture.failedFuture(cause));
-        return Futures.relay(opened, new CallerFuture<>());
+        return Futures.relay(
+                SessionOpener.open(requests, groupId, token, Request.timeoutNs(timeout)), new CallerFuture<>());
     }
 
     private <R extends @Nullable Object> CompletableFuture<R> callWithRetries(

@@ -24,7 +24,7 @@ public class SessionProposal extends RetriedRequest<ProposalResult> {
 
     @Override
     protected final SessionAttempt newAttempt(long timeoutNs) {
-        SessionAttempt attempt = new SessionAttempt(groupId, entry, timeoutNs, attempts > 0);
+        SessionAttempt attempt = new SessionAttempt(groupId, entry, timeoutNs);
         attempt.setUsesReserve(usesReserve);
         if (attempts++ > 0 && isAwaited()) {
             attempt.allowOverdraft();

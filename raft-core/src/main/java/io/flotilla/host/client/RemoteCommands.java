@@ -55,7 +55,7 @@ final class RemoteCommands implements CommandSource {
             return;
         }
         int waitMs = (int) Math.min(LogFetch.MAX_WAIT_MS, ATTEMPTS_PER_POLL * requests.attemptTimeoutNs() / 1_000_000);
-        LogFetch fetch = new LogFetch(groupId, position, waitMs, Math.max(1, nextBytes), LogFetch.Format.POSITION);
+        LogFetch fetch = new LogFetch(groupId, position, waitMs, Math.max(1, nextBytes));
         long timeoutNs = waitMs * 1_000_000L + requests.attemptTimeoutNs();
         HostCallRequest request = new HostCallRequest("", ClientServices.FETCH.name(), fetch.encode(), timeoutNs);
         request.setSpareNs(Timings.transferAllowanceNs(LogFetch.LARGE_BYTES) * 10);

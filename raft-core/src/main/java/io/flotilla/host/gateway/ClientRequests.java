@@ -34,7 +34,6 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -50,9 +49,7 @@ final class ClientRequests {
             ClientServices.NAME.name(),
             ClientServices.LEADER.name(),
             ClientServices.END_POSITION.name(),
-            ClientServices.NEXT_INDEX.name(),
-            ClientServices.FETCH.name(),
-            ClientServices.INDEX_FETCH.name());
+            ClientServices.FETCH.name());
 
     /** Receives the end of a request, once and on any thread. */
     interface Reply {
@@ -96,7 +93,9 @@ final class ClientRequests {
                     Reason.VERSION,
                     server + " has protocol levels " + Handshake.MIN_LEVEL + ".." + Handshake.LEVEL
                             + ", and the client needs " + hello.minVersion() + ".." + hello.maxVersion()
-                            + "; upgrade the servers first");
+                            + (hello.isOlder()
+                                    ? "; upgrade the client or the tool to release 0.13 or later"
+                                    : "; upgrade the servers first"));
         }
         if (!hello.deployment().equals(host.config().deployment())) {
             throw new HandshakeRefusedException(
@@ -198,20 +197,7 @@ final class ClientRequests {
         host.requests().metrics().countWhenDone(HostMetrics.Operation.PROPOSAL, proposal);
         long requestId = request.requestId();
         replyWhenDone(proposal, reply, result -> response(requestId, result));
-        // Another host may lead with release 0.12, which does not record the feature by itself.
-        if (operation != SessionEntry.OPEN || ClientProtocol.isLeaderOnly(request)) {
-            host.requests().offer(proposal);
-            return;
-        }
-        LeaderWait<@Nullable Void> enabled = new LeaderWait<>(
-                host.requests(), groupId, reply, timeout -> host.calls().useSessions(groupId, timeout));
-        var unused = enabled.start(timeoutNs(request)).whenComplete((nothing, cause) -> {
-            if (cause == null) {
-                host.requests().offer(proposal);
-            } else {
-                proposal.reject(cause);
-            }
-        });
+        host.requests().offer(proposal);
     }
 
     private HostResponse.ProposeOk response(long requestId, ProposalResult result) {
@@ -254,13 +240,17 @@ final class ClientRequests {
                         .start(timeoutNs(call));
             });
         } else if (service.equals(ClientServices.END_POSITION.name())) {
-            return serveLogEnd(ClientServices.END_POSITION, client, call, reply, host.subscriptions()::endPosition);
-        } else if (service.equals(ClientServices.NEXT_INDEX.name())) {
-            return serveLogEnd(ClientServices.NEXT_INDEX, client, call, reply, host.subscriptions()::nextIndex);
-        } else if (service.equals(ClientServices.FETCH.name()) || service.equals(ClientServices.INDEX_FETCH.name())) {
-            var format =
-                    service.equals(ClientServices.FETCH.name()) ? ClientServices.FETCH : ClientServices.INDEX_FETCH;
-            return serve(format, call, (LogFetch fetch) -> {
+            return serve(ClientServices.END_POSITION, call, groupId -> {
+                checkForGroup(client, Operation.SUBSCRIBE, groupId, NO_PAYLOAD);
+                return new LeaderWait<>(
+                                host.requests(),
+                                groupId,
+                                reply,
+                                timeout -> host.subscriptions().endPosition(groupId, timeout))
+                        .start(timeoutNs(call));
+            });
+        } else if (service.equals(ClientServices.FETCH.name())) {
+            return serve(ClientServices.FETCH, call, (LogFetch fetch) -> {
                 checkForGroup(client, Operation.SUBSCRIBE, fetch.groupId(), NO_PAYLOAD);
                 // A fetch that another server has refused has less time left than it asks to wait.
                 LogFetch inTime = fetch.withWaitOfAtMost(call.timeoutMs() - call.timeoutMs() / 8);
@@ -274,19 +264,6 @@ final class ClientRequests {
         }
         check(new ClientAccess.Request(client, Operation.CALL, role, 0, service, ByteBuffer.wrap(call.request())));
         return host.hostCalls().callForClient(service, call.request(), timeout(call));
-    }
-
-    private <R> CompletableFuture<byte[]> serveLogEnd(
-            HostService<Long, R> service,
-            String client,
-            HostRequest.CallHost call,
-            Reply reply,
-            BiFunction<Long, Duration, CompletableFuture<R>> end) {
-        return serve(service, call, groupId -> {
-            checkForGroup(client, Operation.SUBSCRIBE, groupId, NO_PAYLOAD);
-            return new LeaderWait<>(host.requests(), groupId, reply, timeout -> end.apply(groupId, timeout))
-                    .start(timeoutNs(call));
-        });
     }
 
     private static <Q, R> CompletableFuture<byte[]> serve(

@@ -65,7 +65,7 @@ final class GatewayConnection implements ClientChannel.Listener {
     /** Null until the handshake is accepted. */
     private @Nullable String client;
 
-    /** What the last handshake has said; null unless the client accepts another. */
+    /** What the last handshake has said; null before the first. */
     private @Nullable AnnouncedCluster announced;
 
     private @Nullable LargeRequest large;
@@ -273,7 +273,7 @@ final class GatewayConnection implements ClientChannel.Listener {
                 client = requests.accept(hello, certifiedName);
                 memory.assignTo(client);
                 AnnouncedCluster cluster = gateway.cluster();
-                announced = (hello.features() & Handshake.CLUSTER_IDS) == 0 ? null : cluster;
+                announced = cluster;
                 send(requests.handshake(cluster));
                 return;
             }

@@ -50,8 +50,8 @@ public record NameCalls(RequestPort requests, Server server, LongSupplier random
             return Deadline.notYet("the name's group has ended during the call");
         }
         return failure instanceof FlotillaException.Unsupported
-                ? new FlotillaException.Unsupported("named groups need placement, and release 0.13 or later on all"
-                        + " servers (" + failure.getMessage() + ")")
+                ? new FlotillaException.Unsupported(
+                        "named groups need placement on all servers (" + failure.getMessage() + ")")
                 : failure;
     }
 }

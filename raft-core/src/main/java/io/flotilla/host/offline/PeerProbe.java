@@ -188,7 +188,7 @@ public final class PeerProbe {
         @Override
         public byte[] handshake(String hostId) {
             return HandshakeCodec.encode(new Handshake(
-                    Handshake.MIN_LEVEL,
+                    1, // the first level, because a running peer of any release must answer
                     Handshake.LEVEL,
                     host.config.deployment(),
                     host.config.hostId(),

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the {@link NameIndex} on the metadata leader's host, and fills it with the hosts' reports. Thread safe. */
 record NameRequests(PlacementContext host, HostPlacement placement, RegistryRequests registry) {
-    /** Lists the named groups that a host has, from a group id on. A host of release 0.12 lacks this service. */
+    /** Lists the named groups that a host has, from a group id on. */
     static final HostService<Long, List<NamedGroups.Entry>> HELD =
             new HostService<>("flotilla.names.held", ServiceCodec.LONG, NameServices.ENTRY.repeated());
 
@@ -60,8 +60,7 @@ record NameRequests(PlacementContext host, HostPlacement placement, RegistryRequ
                     } else if (reading.isUsed || (!changes && history == 0)) {
                         return CompletableFuture.completedFuture(reading);
                     }
-                    return (changes ? requireFactory() : CompletableFuture.completedFuture(true))
-                            .thenCompose(accepted -> beginIfNeeded(changes))
+                    return (changes ? requireFactory().thenCompose(accepted -> begin()) : beginIfAnyHostHasNames())
                             .thenCompose(begun ->
                                     begun ? read(changes, question) : CompletableFuture.completedFuture(reading));
                 });
@@ -90,26 +89,28 @@ record NameRequests(PlacementContext host, HostPlacement placement, RegistryRequ
                         });
     }
 
-    /** Asks all hosts, because one may run release 0.12, or a repair may have lost the first name. */
-    private CompletableFuture<Boolean> beginIfNeeded(boolean changes) {
+    private CompletableFuture<Boolean> begin() {
+        return record(List.of()).thenApply(any -> true);
+    }
+
+    /** Asks all hosts, because a repair may have lost the first name. */
+    private CompletableFuture<Boolean> beginIfAnyHostHasNames() {
         PlacementConfig config = Objects.requireNonNull(placement.cached());
         List<CompletableFuture<Boolean>> answers =
                 config.hosts().keySet().stream().map(this::hasNames).toList();
         return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
-                .thenCompose(done -> changes || answers.stream().anyMatch(CompletableFuture::join)
-                        ? record(List.of()).thenApply(any -> true)
+                .thenCompose(done -> answers.stream().anyMatch(CompletableFuture::join)
+                        ? begin()
                         : CompletableFuture.completedFuture(false));
     }
 
     private CompletableFuture<Boolean> hasNames(String hostId) {
         return host.hostCalls().call(hostId, HELD, Long.MIN_VALUE, timeout()).handle((page, cause) -> {
-            FlotillaException failure = cause == null ? null : Futures.toFlotillaException(cause);
-            if (failure instanceof FlotillaException.Unsupported) {
-                throw new FlotillaException.Unsupported("upgrade host " + hostId);
-            } else if (failure != null) {
+            if (cause != null) {
                 throw new FlotillaException.Unavailable(
                         Outcome.NOT_APPLIED,
-                        "the first name needs all hosts; start or remove host " + hostId + ": " + failure.getMessage(),
+                        "after the repair of the metadata group, names need all hosts; start or remove host " + hostId
+                                + ": " + Futures.toFlotillaException(cause).getMessage(),
                         null);
             }
             return !page.isEmpty();
@@ -120,12 +121,6 @@ record NameRequests(PlacementContext host, HostPlacement placement, RegistryRequ
     CompletableFuture<?> register(String hostId, long firstGroup) {
         return host.hostCalls()
                 .call(hostId, HELD, firstGroup, timeout())
-                .exceptionally(cause -> {
-                    if (Futures.toFlotillaException(cause) instanceof FlotillaException.Unsupported) {
-                        return List.of();
-                    }
-                    throw Futures.toFlotillaException(cause);
-                })
                 .thenCompose(page -> page.isEmpty()
                         ? CompletableFuture.completedFuture(true)
                         : record(page)
@@ -160,7 +155,7 @@ record NameRequests(PlacementContext host, HostPlacement placement, RegistryRequ
                         : record(List.of(group)).thenApply(done -> true));
     }
 
-    /** Release 0.12 cannot read the membership that comes first, so it never applies a command for names. */
+    /** The membership comes first, so that a release without names refuses the stored data. */
     private CompletableFuture<?> record(List<NamedGroups.Entry> groups) {
         byte[] body = NameServices.ENTRY.repeated().encoder().apply(groups);
         return host.calls()

@@ -67,9 +67,7 @@ public final class HostSubscriptions implements HostReads.Subscriptions {
         this.positions = reader.positions();
         this.open = new OpenSubscriptions(loop, host.threads());
         hostCalls.register(LogFetcher.SERVICE, this::serveFetch);
-        hostCalls.register(LogFetcher.INDEX_SERVICE, this::serveFetch);
-        hostCalls.register(RemoteLogEnd.POSITION, this::serveEnd);
-        hostCalls.register(RemoteLogEnd.INDEX, call -> Futures.map(serveEnd(call), LogPosition::nextIndex));
+        hostCalls.register(RemoteLogEnd.SERVICE, this::serveEnd);
     }
 
     @Override
@@ -118,14 +116,7 @@ public final class HostSubscriptions implements HostReads.Subscriptions {
     public CompletableFuture<LogPosition> endPosition(long groupId, Duration timeout) {
         return host.requests().hasData(groupId)
                 ? localEnd(groupId, timeout)
-                : new RemoteLogEnd<>(host, groupId, RemoteLogEnd.POSITION).start(Request.timeoutNs(timeout));
-    }
-
-    /** As {@link #endPosition}, for a client of release 0.12. The leader may be of that release too. */
-    public CompletableFuture<Long> nextIndex(long groupId, Duration timeout) {
-        return host.requests().hasData(groupId)
-                ? Futures.map(localEnd(groupId, timeout), LogPosition::nextIndex)
-                : new RemoteLogEnd<>(host, groupId, RemoteLogEnd.INDEX).start(Request.timeoutNs(timeout));
+                : new RemoteLogEnd(host, groupId).start(Request.timeoutNs(timeout));
     }
 
     private CompletableFuture<LogPosition> localEnd(long groupId, Duration timeout) {

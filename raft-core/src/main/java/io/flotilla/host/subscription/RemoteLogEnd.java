@@ -10,26 +10,21 @@ import io.flotilla.request.Futures;
 import java.time.Duration;
 
 /** Asks a group's leader where its log ends, and retries across leader changes. */
-final class RemoteLogEnd<R> extends RetryLoop<R> {
+final class RemoteLogEnd extends RetryLoop<LogPosition> {
     private static final ServiceCodec<Call> CALLS = new ServiceCodec<>(
             call -> ServiceCodec.longs(call.groupId, call.timeoutNs), in -> new Call(in.getLong(), in.getLong()));
 
     /** Request: i64 group id, i64 timeout in nanoseconds. Response: the bytes of a position. Big endian. */
-    static final HostService<Call, LogPosition> POSITION =
+    static final HostService<Call, LogPosition> SERVICE =
             new HostService<>("flotilla.log.end", CALLS, ServiceCodec.POSITION);
-
-    /** As {@link #POSITION}, for the subscribers of release 0.12. Response: i64 index. */
-    static final HostService<Call, Long> INDEX = new HostService<>("flotilla.log.next-index", CALLS, ServiceCodec.LONG);
 
     record Call(long groupId, long timeoutNs) {}
 
     private final SubscriptionContext host;
-    private final HostService<Call, R> service;
 
-    RemoteLogEnd(SubscriptionContext host, long groupId, HostService<Call, R> service) {
+    RemoteLogEnd(SubscriptionContext host, long groupId) {
         super(host.requests(), groupId);
         this.host = host;
-        this.service = service;
     }
 
     /** The lookup retries by itself, so its failure is final. It also reports that this host is closed or disabled. */
@@ -48,7 +43,7 @@ final class RemoteLogEnd<R> extends RetryLoop<R> {
 
     private void ask(String leader, long timeoutNs) {
         var unused = host.hostCalls()
-                .call(leader, service, new Call(groupId, timeoutNs), Duration.ofNanos(timeoutNs))
+                .call(leader, SERVICE, new Call(groupId, timeoutNs), Duration.ofNanos(timeoutNs))
                 .whenComplete(this::onDone);
     }
 

@@ -214,7 +214,7 @@ class ClientCallsTest {
         assertThat(fleet.await(client.call("h3", "open", COMMAND, TIMEOUT)))
                 .asString()
                 .isEqualTo("h3");
-        for (String closed : List.of("closed", "flotilla.member.states", "flotilla.log.fetch")) {
+        for (String closed : List.of("closed", "flotilla.member.states", "flotilla.log.follow")) {
             fleet.assertFails(client.call(closed, COMMAND, TIMEOUT), FlotillaException.Unsupported.class, NOT_APPLIED);
         }
         for (String absent : List.of("h5", "h9")) {

@@ -26,9 +26,9 @@ class ClientFetchFloodTest {
         Fleet fleet = service.fleet.create(2, 1);
         fleet.await(fleet.host(1).propose(2, COMMAND, TIMEOUT, Routing.FORWARD));
         RawClient raw = new RawClient(service);
-        byte[] fetch = new LogFetch(1, LogPosition.ofIndex(1_000), 60_000, 1, LogFetch.Format.INDEX).encode();
+        byte[] fetch = new LogFetch(1, LogPosition.ofIndex(1_000), 60_000, 1).encode();
         HostRequest[] frame = new HostRequest[ClientProtocol.MAX_REQUESTS_PER_FRAME];
-        Arrays.fill(frame, new HostRequest.CallHost(1, 60_000, "flotilla.client.fetch", fetch));
+        Arrays.fill(frame, new HostRequest.CallHost(1, 60_000, "flotilla.client.follow", fetch));
         for (int i = 0; i < 257; i++) {
             raw.send(frame);
         }

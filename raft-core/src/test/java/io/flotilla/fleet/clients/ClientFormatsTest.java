@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.LogEntry;
 import io.flotilla.LogPosition;
 import io.flotilla.codec.ClientProtocol;
+import io.flotilla.codec.HandshakeRefusal;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostResponse;
 import io.flotilla.codec.LogFetch;
+import io.flotilla.spi.HandshakeRefusedException.Reason;
 import java.util.HexFormat;
 import org.junit.jupiter.api.Test;
 
@@ -22,7 +24,7 @@ class ClientFormatsTest {
     @Test
     void handshakeHasTheClientLane() {
         assertThat(HEX.formatHex(ClientProtocol.handshake("d", "c", 0, null)).substring(24))
-                .isEqualTo("01000200" + "02000000" + "00001000" + "00".repeat(24) + "010064" + "010063" + "010063");
+                .isEqualTo("02000200" + "02000000" + "00001000" + "00".repeat(24) + "010064" + "010063" + "010063");
     }
 
     @Test
@@ -36,17 +38,34 @@ class ClientFormatsTest {
     }
 
     @Test
-    void nextIndexIsOneNumber() {
+    void endIsAPosition() {
         long next = service.fleet.host(1).info(1).lastIndex() + 1;
-        assertThat(call("next-index", GROUP_1)).isEqualTo(HEX.toHexDigits(next));
+        long uid = service.fleet.host(1).groups().uid(1);
+
+        assertThat(call("end", GROUP_1))
+                .isEqualTo("01" + HEX.toHexDigits(next) + HEX.toHexDigits(uid) + "00".repeat(8));
     }
 
     @Test
-    void clientWithABareIndexStillGetsItsCommands() {
-        long index = service.fleet.write(1).index();
-        LogFetch fetch = new LogFetch(1, LogPosition.ofIndex(index), 500, 1, LogFetch.Format.INDEX);
+    void clientBeforeRelease013IsRefusedWithTheRemedy() {
+        assertThat(RawClient.refusalOfLevels(service, 1, 1))
+                .returns(Reason.VERSION, HandshakeRefusal::reason)
+                .extracting(HandshakeRefusal::text)
+                .asString()
+                .endsWith("the client needs 1..1; upgrade the client or the tool to release 0.13 or later");
+    }
 
-        LogFetch.Batch batch = fetch.decodeBatch(HEX.parseHex(call("fetch", HEX.formatHex(fetch.encode()))));
+    @Test
+    void clientOfALaterReleaseMustWaitForTheServers() {
+        assertThat(RawClient.refusalOfLevels(service, 3, 4).text()).endsWith("upgrade the servers first");
+    }
+
+    @Test
+    void followReturnsTheCommands() {
+        long index = service.fleet.write(1).index();
+        LogFetch fetch = new LogFetch(1, LogPosition.ofIndex(index), 500, 1);
+
+        LogFetch.Batch batch = fetch.decodeBatch(HEX.parseHex(call("follow", HEX.formatHex(fetch.encode()))));
 
         assertThat(batch.commands()).extracting(LogEntry::index).containsExactly(index);
     }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 /** Whatever a client sends, its server answers or closes the connection, and keeps serving. */
 @Tag("long")
 class ClientFuzzTest {
-    private static final List<String> SERVICES = List.of("cluster", "leader", "next-index", "fetch", "end", "follow");
+    private static final List<String> SERVICES = List.of("cluster", "leader", "end", "follow");
     private static final int MAX_FRAMES = 16;
     private static final int MAX_BYTES = 64;
 

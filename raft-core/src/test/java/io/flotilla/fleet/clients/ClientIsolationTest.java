@@ -60,7 +60,7 @@ class ClientIsolationTest {
         byte[] group = ClientServices.LEADER.requests().encoder().apply(1L);
         raw.send(
                 new HostRequest.CallHost(1, DAY_MS, ClientServices.LEADER.name(), group),
-                new HostRequest.CallHost(2, DAY_MS, ClientServices.NEXT_INDEX.name(), group));
+                new HostRequest.CallHost(2, DAY_MS, ClientServices.END_POSITION.name(), group));
         service.stage.runFor(10_000);
         assertThat(raw.responses).isEmpty();
 
@@ -162,7 +162,7 @@ class ClientIsolationTest {
     }
 
     private static byte[] waitingFetch() {
-        return new LogFetch(1, LogPosition.ofIndex(1_000), 60_000, 1, LogFetch.Format.POSITION).encode();
+        return new LogFetch(1, LogPosition.ofIndex(1_000), 60_000, 1).encode();
     }
 
     private void complete(Runnable completion) {

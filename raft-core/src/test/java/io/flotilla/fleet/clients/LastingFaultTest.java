@@ -131,7 +131,7 @@ class LastingFaultTest {
     @Test
     void fetchIsAnsweredBeforeItsDeadline() {
         RawClient raw = new RawClient(service);
-        byte[] fetch = new LogFetch(1, LogPosition.ofIndex(1_000), 20_000, 1, LogFetch.Format.POSITION).encode();
+        byte[] fetch = new LogFetch(1, LogPosition.ofIndex(1_000), 20_000, 1).encode();
 
         raw.send(new HostRequest.CallHost(1, 4_000, ClientServices.FETCH.name(), fetch));
         stage.runFor(3_900);

@@ -190,19 +190,18 @@ class NamedCallsTest {
     }
 
     @Test
-    void nothingNewIsStoredUntilAllHostsAnswerForTheFirstName() {
+    void nothingNewIsStoredUntilTheFirstNameWhichNeedsOnlyAQuorum() {
         hosts.await(hosts.host(1).groups().create(1, TIMEOUT));
         assertThat(hosts.await(tenants.list("", "", 1, TIMEOUT))).isEmpty();
         assertThat(hosts.failure(tenants.idOf("acme", TIMEOUT))).isInstanceOf(FlotillaException.UnknownGroup.class);
+        assertThat(catalogVersion()).isLessThan(MembershipCodec.NAMES_VERSION);
         hosts.stage.crash("h3");
 
-        assertThat(hosts.failure(tenants.create("acme", Duration.ofSeconds(10))))
-                .hasMessageContaining("start or remove host h3");
-        assertThat(catalogVersion()).isLessThan(MembershipCodec.NAMES_VERSION);
+        var created = tenants.create("acme", TIMEOUT);
 
-        hosts.start(3);
-        hosts.create("acme");
         hosts.until(() -> catalogVersion() == MembershipCodec.NAMES_VERSION);
+        hosts.start(3);
+        assertThat(hosts.await(created)).isEqualTo(hosts.await(tenants.idOf("acme", TIMEOUT)));
     }
 
     @Test

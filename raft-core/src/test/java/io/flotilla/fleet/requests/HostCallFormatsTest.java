@@ -13,7 +13,6 @@ import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.HostCallRecorder;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.statemachine.StateMachineKind;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.LinkedHashSet;
@@ -167,18 +166,10 @@ class HostCallFormatsTest {
         LogPosition end = fleet.await(fleet.host(4).reads().endPosition(GROUP, TIMEOUT));
         long uid = fleet.host(1).groups().uid(GROUP);
         assertSeen("flotilla.log.end", i64(GROUP) + TIME_LEFT, "01" + i64(end.nextIndex()) + i64(uid) + i64(0));
-        long next = end.nextIndex();
-        byte[] call = ByteBuffer.allocate(16)
-                .putLong(GROUP)
-                .putLong(TIMEOUT.toNanos())
-                .array();
-        fleet.await(fleet.host(4).calls().call("h1", "flotilla.log.next-index", call, TIMEOUT));
-        assertSeen("flotilla.log.next-index", i64(GROUP) + TIME_LEFT, i64(next));
-        assertThat(LogFetch.INDEX_SERVICE).isEqualTo("flotilla.log.fetch");
         assertThat(LogFetch.SERVICE).isEqualTo("flotilla.log.follow");
-        LogFetch bare = new LogFetch(GROUP, LogPosition.START, 0, 4096, LogFetch.Format.INDEX);
-        byte[] batch = fleet.await(fleet.host(4).calls().call("h1", LogFetch.INDEX_SERVICE, bare.encode(), TIMEOUT));
-        assertThat(bare.decodeBatch(batch).groupUid()).isEqualTo(uid);
+        LogFetch fetch = new LogFetch(GROUP, LogPosition.START, 0, 4096);
+        byte[] batch = fleet.await(fleet.host(4).calls().call("h1", LogFetch.SERVICE, fetch.encode(), TIMEOUT));
+        assertThat(fetch.decodeBatch(batch).groupUid()).isEqualTo(uid);
     }
 
     @Test

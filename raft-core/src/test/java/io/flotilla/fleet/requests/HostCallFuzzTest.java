@@ -17,8 +17,6 @@ class HostCallFuzzTest {
     private static final List<String> SERVICES = List.of(
             "log.follow",
             "log.end",
-            "log.fetch",
-            "log.next-index",
             "groups.history",
             "groups.bootstrap",
             "check.expect",

@@ -247,7 +247,7 @@ class LargeCommandsTest {
     }
 
     private long uid() {
-        LogFetch request = new LogFetch(1, LogPosition.ofIndex(1), 0, 4096, LogFetch.Format.POSITION);
+        LogFetch request = new LogFetch(1, LogPosition.ofIndex(1), 0, 4096);
         return request.decodeBatch(fleet.await(fetch(request))).groupUid();
     }
 

@@ -30,10 +30,7 @@ class RepairRevisionsTest extends NodesTestBase {
         assertThat(nodes.succeeds(3, "get", "kept")).isEqualTo("v");
         nodes.fails(3, 3, "put", "kept", "v", "--if-revision=" + (kept + 1));
 
-        String joinOfRelease012 = "/raft/join?host=n4&store=1&addr=" + nodes.raft(4);
-        assertThat(nodes.send(3, "POST", joinOfRelease012)).startsWith("409").contains("upgrade the joining node");
         nodes.start("--join=" + nodes.http(3), 4);
-        assertThat(nodes.send(4, "POST", joinOfRelease012)).startsWith("409").contains("upgrade the joining node");
         String cursor =
                 nodes.result(4, "/raft/keys").getAsJsonObject().get("cursor").getAsString();
         long second = put(4, "owner", "--if-revision=" + first, "--ttl=1h");

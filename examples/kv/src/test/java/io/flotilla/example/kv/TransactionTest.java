@@ -51,6 +51,10 @@ class TransactionTest extends NodesTestBase {
         assertThat(nodes.send(1, "POST", "/raft/join?host=n3&store=1&addr=" + nodes.raft(3)))
                 .startsWith("409")
                 .contains("key tags");
+        assertThat(nodes.send(1, "POST", "/raft/join?host=n3&store=1&keyTags=true&addr=" + nodes.raft(3)))
+                .as("a node that does not name its release")
+                .startsWith("409")
+                .contains("runs a release before 0.13; upgrade it");
     }
 
     @Test

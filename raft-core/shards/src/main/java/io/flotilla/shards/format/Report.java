@@ -4,7 +4,6 @@ import io.flotilla.ProblemKind;
 import io.flotilla.shards.ShardStatus;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -71,8 +70,7 @@ public record Report(
                 new ArrayList<>(Stream.generate(in::text).limit(in.count()).toList());
         boolean hasKinds = in.hasMore();
         ProblemKind kind = hasKinds ? kindOf(in.text()) : ProblemKind.SHARD_WORK_WAITS;
-        int busyAt = !hasKinds ? findBusyOfOldPeer(warnings) : in.flag() ? warnings.size() - 1 : -1;
-        String busy = busyAt < 0 ? "" : warnings.remove(busyAt);
+        String busy = hasKinds && in.flag() && !warnings.isEmpty() ? warnings.removeLast() : "";
         return new Report(state, bytes, obstacle, hidden, usesMessages, List.copyOf(warnings), kind, busy);
     }
 
@@ -81,14 +79,6 @@ public record Report(
                 .filter(kind -> kind.name().equals(name))
                 .findFirst()
                 .orElse(ProblemKind.UNKNOWN);
-    }
-
-    /** A server of release 0.12 marks that warning only by its words. */
-    private static int findBusyOfOldPeer(List<String> warnings) {
-        return IntStream.range(0, warnings.size())
-                .filter(i -> warnings.get(i).startsWith("it is busy: "))
-                .findFirst()
-                .orElse(-1);
     }
 
     /** The warnings, and then that of a busy group. */

@@ -36,7 +36,7 @@ public final class PeerBuilds {
     private static final Duration ASK = Duration.ofMillis(1_500);
 
     /**
-     * A server's last answer. One that has failed, or is from release 0.12, has no groups.
+     * A server's last answer. One that has failed has no groups.
      *
      * @param names those for which this build leaves its work to that server's
      */

@@ -16,18 +16,9 @@ class ReportTest {
             new Report(STATE, 1, "o", HIDDEN, false, List.of("w"), ProblemKind.EVENTS_WAIT, "b");
 
     @Test
-    void kindsFollowTheBytesThatTheLastReleaseReads() {
+    void kindsFollowTheWarnings() {
         assertThat(TYPED.encode()).startsWith(new Report(STATE, 1, "o", HIDDEN, false, List.of("w", "b")).encode());
         assertThat(Report.decode(TYPED.encode())).usingRecursiveComparison().isEqualTo(TYPED);
-    }
-
-    @Test
-    void busyGroupOfTheLastReleaseIsRecognized() {
-        Report old = Report.decode(new Report(STATE, 1, "o", HIDDEN, false, List.of("it is busy: a", "w")).encode());
-
-        assertThat(old.busy()).isEqualTo("it is busy: a");
-        assertThat(old.warnings()).containsExactly("w");
-        assertThat(old.obstacleKind()).isEqualTo(ProblemKind.SHARD_WORK_WAITS);
     }
 
     @Test

@@ -78,11 +78,6 @@ public interface KvService {
         return false;
     }
 
-    /** Whether a repair has raised the revisions of a group that has a replica on this node. */
-    default boolean hasRaisedRevisions() {
-        return false;
-    }
-
     AdminService admin();
 
     /** This host's replicas, by group. */

@@ -12,7 +12,7 @@ public final class Release {
     /** The project's version, such as 0.4.0. The build writes it into a resource. */
     public static final String VERSION = readVersion();
 
-    /** The header in which a joining node names its release. Release 0.12 neither sends nor refuses it. */
+    /** The header in which a joining node names its release. A node that lacks it is too old to join. */
     public static final String HEADER = "flotilla-release";
 
     private Release() {}

@@ -107,13 +107,11 @@ final class BackupCommand extends ClusterAction {
                     throw e;
                 }
                 if (attempt == ATTEMPTS) {
-                    // A node of release 0.12 takes the request for one that lacks its group.
-                    String cause =
-                            e.exitCode == CommandFailure.USAGE ? "the node runs an older release" : e.getMessage();
                     throw new CommandFailure(
                             CommandFailure.UNAVAILABLE,
                             ATTEMPTS + " attempts to back up one point in time failed, so " + file + " is unchanged: "
-                                    + cause + ". With --per-group, a backup needs no pause, but is consistent only"
+                                    + e.getMessage()
+                                    + ". With --per-group, a backup needs no pause, but is consistent only"
                                     + " within each group");
                 }
             }

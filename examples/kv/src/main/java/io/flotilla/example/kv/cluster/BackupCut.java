@@ -158,7 +158,7 @@ public final class BackupCut {
             Throwable failure = NodeCalls.failure(call);
             if (failure instanceof FlotillaException.Unsupported) {
                 throw new FlotillaException.Unsupported(
-                        "node " + node + " cannot pause its writes: it runs an older release, or is still starting");
+                        "node " + node + " cannot pause its writes: it is still starting");
             }
             if (failure == null) {
                 answers.put(node, call.join());

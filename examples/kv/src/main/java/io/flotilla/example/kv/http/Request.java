@@ -25,14 +25,14 @@ record Request(
     private static final String FORM = "application/x-www-form-urlencoded";
     private static final String ORIGIN = "http://";
 
-    /** Creates a request from an unrestricted client. */
+    /** Creates a request from an unrestricted client of this release. */
     static Request of(String method, String uri, String contentTypeHeader, byte[] body) {
         return of(
                 method,
                 uri,
                 contentTypeHeader,
                 body,
-                new Sender(Caller.UNRESTRICTED, null, false, false, null, "", false, false, Watch::close));
+                new Sender(Caller.UNRESTRICTED, null, false, false, null, "", false, true, Watch::close));
     }
 
     static Request of(String method, String uri, String contentTypeHeader, byte[] body, Sender sender) {

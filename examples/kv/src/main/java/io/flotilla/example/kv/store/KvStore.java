@@ -129,11 +129,6 @@ public final class KvStore implements AutoCloseable {
         return latestRecord(groupId).appliedIndex();
     }
 
-    /** Whether any group has applied {@link RaiseRevisions}. */
-    public boolean hasRaisedRevisions() {
-        return groups.keySet().stream().anyMatch(group -> latestRecord(group).revisionOffset() != 0);
-    }
-
     /** The record of a group, including its pending writes. */
     GroupRecord latestRecord(long groupId) {
         Layers now = layers;
