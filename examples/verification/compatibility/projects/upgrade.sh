@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # upgrade.sh COMMIT: builds that release, and upgrades three of its servers to this checkout, as the manual says.
-# A client of that release places orders throughout, and no call may fail. The run includes a full rollback, resizes before
-# and after the last upgrade, a kill, a restore and names. The servers listen on 127.0.0.1, from the port PORT (27700).
+# The release's tool deploys, its client places orders throughout, and no call may fail. The run includes a full rollback,
+# resizes, a kill, a restore and names. The servers listen on 127.0.0.1, from the port PORT (27700).
 # Data and logs are kept in examples/verification/compatibility/target/upgrade until the next run.
 set -euo pipefail
 [ $# = 1 ] || { sed -n '2,5s/^# //p' "${BASH_SOURCE[0]}" >&2; exit 2; }
@@ -80,6 +80,8 @@ deploy c "$new"
 for id in a b c; do deploy $id "$old"; done
 flotilla check
 for id in a b c; do deploy $id "$new"; done
+flotilla backup backup-by-release
+flotilla check
 
 tool=$new
 flotilla resize 3
@@ -100,33 +102,23 @@ flotilla status --wait
 audit
 for id in a b c; do stop $id TERM; done
 
-# Beside 0.12, the first name waits for the last upgrade. Afterwards, a server cannot return, and its attempt does no harm.
-lacks_names() { [ -e "$old/flotilla-raft-core-0.12.0.jar" ]; }
+# Names work in a mixed cluster, also after a server's return to the release, and with either tool.
 mode=serve-plain
 configure named
 start a "$new"
 start b "$new"
 start c "$old"
+tool=$old
 flotilla status --wait
-if lacks_names && flotilla create-group acme --timeout=5s; then exit 1; fi
-deploy c "$new"
 flotilla create-group acme
-stop c TERM
-start c "$old"
+deploy c "$new"
+deploy a "$old"
+tool=$new
 flotilla create-group other
-if lacks_names; then
-  until grep -q 'cannot read the named groups\|version must be' c.log; do
-    kill -0 "${pids[c]}"
-    sleep 1
-  done
-  echo "== the server of 0.12 has been refused"
-else
-  flotilla status --wait
-fi
-stop c KILL || true
-start c "$new"
+stop a KILL
+start a "$new"
 flotilla status --wait
 flotilla check
-[ "$(flotilla names | grep -c 'acme\|other')" = 2 ]
+for tool in "$old" "$new"; do [ "$(flotilla names | grep -c 'acme\|other')" = 2 ]; done
 for id in a b c; do stop $id TERM; done
 echo "the upgrade from $1 has passed"
