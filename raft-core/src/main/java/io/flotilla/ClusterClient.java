@@ -195,9 +195,9 @@ public final class ClusterClient implements GroupCaller, AutoCloseable {
     }
 
     /**
-     * Closes the sessions that {@code propose} has used in the last 10 s, for 2 s at most, and then the connections and
-     * threads. Blocks. Calls in flight, subscriptions and later calls fail with {@link FlotillaException.Stopped}.
-     * Prepared commands stay valid. Idempotent.
+     * Closes the sessions of {@code propose}, for 2 s at most, and then the connections and threads. A sleeping group
+     * is not woken, and lets its session expire. Blocks. Calls in flight, subscriptions and later calls fail with
+     * {@link FlotillaException.Stopped}. Prepared commands stay valid. Idempotent.
      */
     @Override
     public void close() {

@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread safe, and no method blocks. Arrays are copied before a call returns. A future completes with a value or a
  * {@link FlotillaException}, no later than about 20 ms after its deadline. Timeouts must be positive and are capped at
- * one day. Not meant to be implemented by applications.
+ * one day.
+ *
+ * <p>Once the future of a proposal or a query is cancelled, the call is neither sent nor repeated. A command that was
+ * already sent may still be applied. Not meant to be implemented by applications.
  */
 public interface GroupCaller {
     /**

@@ -3,6 +3,7 @@ package io.flotilla;
 import io.flotilla.client.ManagedSessions;
 import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
+import io.flotilla.request.CancellingFuture;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -212,7 +213,7 @@ public final class GroupClient<C, Q, R> {
                 call + " needs a host with a replica of group " + groupId + "; on a client, use propose or read");
     }
 
-    /** Like {@code thenApply}, but does not wrap failures, and propagates cancellation so that retries end. */
+    /** Like {@code thenApply}, but does not wrap failures, and passes a cancellation on. */
     private static <A extends @Nullable Object, B> CompletableFuture<B> call(
             Supplier<CompletableFuture<A>> request, Function<A, B> decoder) {
         CompletableFuture<A> source;
@@ -221,7 +222,8 @@ public final class GroupClient<C, Q, R> {
         } catch (FlotillaException e) {
             return CompletableFuture.failedFuture(e);
         }
-        CompletableFuture<B> target = source.newIncompleteFuture(); // keeps the check for WouldDeadlock
+        CancellingFuture<B> target = new CancellingFuture<>();
+        target.setStep(source);
         var unused = source.whenComplete((value, failure) -> {
             if (failure != null) {
                 target.completeExceptionally(failure);
@@ -233,7 +235,6 @@ public final class GroupClient<C, Q, R> {
                 target.completeExceptionally(e);
             }
         });
-        var unusedToo = target.whenComplete((value, failure) -> source.cancel(false));
         return target;
     }
 

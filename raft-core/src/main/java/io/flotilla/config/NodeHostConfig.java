@@ -447,7 +447,7 @@ public final class NodeHostConfig {
         }
 
         /**
-         * Sets the largest command, forwarded query, and result or answer from another host. Use the same value on all
+         * Sets the largest command, forwarded query, and answer to a query from another host. Use the same value on all
          * hosts: a request must pass the limits of the caller's host and of the leader's. Committed commands are
          * applied and delivered to subscribers whatever the setting. A command above the default fails with
          * {@link FlotillaException.Unsupported} until all members of its group run a release that has this method.

@@ -139,9 +139,9 @@ public final class GroupCallServer {
                     + answer.getClass().getName() + "; it must answer a query from another host with byte[] or null");
         }
         byte[] bytes = (byte[]) answer;
-        if (bytes != null && bytes.length > requests.limits().maxResultBytes()) {
+        if (bytes != null && bytes.length > requests.limits().maxAnswerBytes()) {
             throw new FlotillaException.PayloadTooBig("the answer has " + bytes.length + " bytes, but at most "
-                    + requests.limits().maxResultBytes()
+                    + requests.limits().maxAnswerBytes()
                     + " can be sent to another host; query less, or read on a member, or raise maxMessageBytes");
         }
         return bytes == null ? null : bytes.clone();

@@ -15,6 +15,7 @@ import io.flotilla.model.internal.EntryCursor;
 import io.flotilla.model.internal.EntryKind;
 import io.flotilla.replica.Divergence;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.request.CancellingFuture;
 import io.flotilla.request.EngineThreads;
 import io.flotilla.request.Futures;
 import io.flotilla.request.ReadRequest;
@@ -73,13 +74,13 @@ public final class HostReads implements Reads {
 
     /** The result of a read whose state machine must answer with bytes. */
     public static CompletableFuture<byte @Nullable []> asBytes(CompletableFuture<@Nullable Object> read) {
-        return Futures.<@Nullable Object, byte @Nullable []>map(read, answer -> {
+        return CancellingFuture.of(read, Futures.<@Nullable Object, byte @Nullable []>map(read, answer -> {
             if (answer != null && !(answer instanceof byte[])) {
                 throw new FlotillaException.LookupFailed(new IllegalArgumentException(
                         "it returned a " + answer.getClass().getName() + "; this query needs a byte[]"));
             }
             return (byte[]) answer;
-        });
+        }));
     }
 
     @Override

@@ -394,9 +394,7 @@ final class ApplyFeed {
             applied = done.high - 1;
             entriesPerSlice = done.size.entriesPerSlice();
             replica.handle().limit().onProgress();
-            if (expiry.isDue(raft, services.nowNs())) {
-                expiry.endPeriod(raft, machine, services.nowNs()).forEach(services::offer);
-            }
+            checkSessions();
             if (done.run != null) {
                 appliedBytes += done.run.onApplied(replica.snapshots().retained()::onApplied);
                 run = null;
@@ -427,6 +425,28 @@ final class ApplyFeed {
         done.clear();
         busy = false;
         return applies;
+    }
+
+    /** See {@link Replica#tryDiscardReadEntries}. */
+    boolean tryDiscard() {
+        if (isWaitingForAThread()) {
+            return false;
+        }
+        discard();
+        return true;
+    }
+
+    /** Lets a leader close the expired sessions, also in a group that applies nothing. */
+    void maintain() {
+        if (!busy && !paused) {
+            checkSessions();
+        }
+    }
+
+    private void checkSessions() {
+        if (expiry.isDue(raft, applied, services.nowNs())) {
+            expiry.endPeriod(raft, machine, services.nowNs()).forEach(services::offer);
+        }
     }
 
     /** Puts the lookups for which a task had no time before those that have arrived since. */

@@ -631,11 +631,7 @@ public final class Replica extends Scheduled {
 
     /** Drops the entries that were read for the state machine. Returns false if they wait for an apply thread. */
     public boolean tryDiscardReadEntries() {
-        if (feed.isWaitingForAThread()) {
-            return false;
-        }
-        feed.discard();
-        return true;
+        return feed.tryDiscard();
     }
 
     public long appliedIndex() {
@@ -713,6 +709,7 @@ public final class Replica extends Scheduled {
     /** Runs the periodic checks, about once a second. Returns whether the replica must be processed. */
     public boolean checkLag() {
         snapshots.recheckCompaction();
+        feed.maintain();
         return lag.maintain();
     }
 

@@ -30,8 +30,16 @@ public class CallerFuture<T extends @Nullable Object> extends CompletableFuture<
         observer = only;
     }
 
+    /**
+     * Whether this future is cancelled, or the call that observes it as one of its attempts. Such a request must not be
+     * sent. The thread that owns it fails it instead, so that its call ends as after any other failure.
+     */
+    public final boolean isWithdrawn() {
+        return isCancelled() || (observer instanceof CallerFuture<?> call && call.isCancelled());
+    }
+
     @Override
-    public final boolean complete(@Nullable T value) {
+    public boolean complete(@Nullable T value) {
         boolean first = super.complete(value);
         if (first && observer != null) {
             observer.onDone(value, null);
@@ -40,7 +48,7 @@ public class CallerFuture<T extends @Nullable Object> extends CompletableFuture<
     }
 
     @Override
-    public final boolean completeExceptionally(Throwable cause) {
+    public boolean completeExceptionally(Throwable cause) {
         boolean first = super.completeExceptionally(cause);
         if (first && observer != null) {
             observer.onDone(null, cause);

@@ -46,6 +46,14 @@ public sealed class Proposal extends RoutedRequest<ProposalResult>
         return kind == EntryKind.SESSION && SessionEntry.isOpening(payload);
     }
 
+    /** Whether a caller closes its managed session, which would otherwise expire. */
+    public boolean isClosingByCaller() {
+        return kind == EntryKind.SESSION
+                && !(this instanceof FencedProposal)
+                && SessionEntry.operation(payload, 0, payload.length) == SessionEntry.CLOSE
+                && SessionEntry.isManaged(SessionEntry.token(payload, 0));
+    }
+
     public byte kind() {
         return kind;
     }

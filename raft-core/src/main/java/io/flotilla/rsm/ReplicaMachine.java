@@ -536,6 +536,12 @@ public final class ReplicaMachine {
         return filter == null ? null : filter.table().skippedEntries();
     }
 
+    /** The number of open sessions. Thread safe. */
+    public int sessionCount() {
+        SessionFilter filter = sessions;
+        return filter == null ? 0 : filter.table().size();
+    }
+
     /** See {@link SessionTable#forUnused}. Call only while nothing is being applied. */
     public void forUnusedSessions(long index, LongLongConsumer action) {
         SessionFilter filter = sessions;

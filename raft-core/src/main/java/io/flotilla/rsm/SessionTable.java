@@ -10,6 +10,7 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.stream.IntStream;
 import org.agrona.collections.Long2ObjectHashMap;
 import org.agrona.collections.LongLongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -43,8 +44,11 @@ public final class SessionTable {
         long lastUsedIndex;
         long highest;
         long lowestNeeded;
-        /** A ring of bits for the sequence numbers in {@code (highest - window, highest]}. */
-        final long[] executed = new long[WORDS];
+        /**
+         * A ring of bits for the sequence numbers in {@code (highest - window, highest]}. Null if all of them have run,
+         * as in most sessions.
+         */
+        private long @Nullable [] executed;
 
         Session(long id, long token, long lastUsedIndex) {
             this.id = id;
@@ -56,7 +60,7 @@ public final class SessionTable {
             if (sequence < 1 || sequence <= highest - Limits.SESSION_WINDOW) {
                 return Verdict.EXPIRED;
             }
-            if (sequence <= highest && (executed[word(sequence)] & (1L << sequence)) != 0) {
+            if (sequence <= highest && (executedWord(word(sequence)) & (1L << sequence)) != 0) {
                 return Verdict.DUPLICATE;
             }
             return sequence < lowestNeeded ? Verdict.EXPIRED : Verdict.RUN;
@@ -67,15 +71,46 @@ public final class SessionTable {
             if (verdict != Verdict.RUN) {
                 return verdict;
             }
+            lowestNeeded = Math.max(lowestNeeded, needed);
+            if (executed == null && sequence == highest + 1) {
+                highest = sequence;
+                return Verdict.RUN;
+            }
+            long[] ring = executed != null
+                    ? executed
+                    : IntStream.range(0, WORDS).mapToLong(this::wordWithoutGap).toArray();
             for (long skipped = sequence - 1;
                     skipped > Math.max(highest, sequence - Limits.SESSION_WINDOW);
                     skipped--) {
-                executed[word(skipped)] &= ~(1L << skipped);
+                ring[word(skipped)] &= ~(1L << skipped);
             }
-            executed[word(sequence)] |= 1L << sequence;
+            ring[word(sequence)] |= 1L << sequence;
             highest = Math.max(highest, sequence);
-            lowestNeeded = Math.max(lowestNeeded, needed);
+            setExecuted(ring);
             return Verdict.RUN;
+        }
+
+        long executedWord(int word) {
+            return executed != null ? executed[word] : wordWithoutGap(word);
+        }
+
+        /** Call it after {@link #highest} is set. */
+        void setExecuted(long[] ring) {
+            int word = 0;
+            while (word < WORDS && ring[word] == wordWithoutGap(word)) {
+                word++;
+            }
+            executed = word < WORDS ? ring : null;
+        }
+
+        /** A word of the ring if the numbers from 1 to {@link #highest} have all run. */
+        private long wordWithoutGap(int word) {
+            if (highest >= Limits.SESSION_WINDOW) {
+                return -1;
+            }
+            int count = Math.clamp(highest + 1 - (long) word * Long.SIZE, 0, Long.SIZE);
+            long bits = count == Long.SIZE ? -1 : (1L << count) - 1;
+            return word == 0 ? bits & ~1L : bits;
         }
 
         private static int word(long sequence) {
@@ -87,6 +122,8 @@ public final class SessionTable {
 
     /** The result of the last lookup, because consecutive entries mostly belong to one session. */
     private @Nullable Session recent;
+
+    private volatile int size;
 
     private final int maxSessions;
     /** Local to this replica, and not part of the encoding. */
@@ -108,9 +145,12 @@ public final class SessionTable {
             Session session = new Session(in.getLong(), in.getLong(), in.getLong());
             session.highest = in.getLong();
             session.lowestNeeded = in.getLong();
-            Arrays.setAll(session.executed, word -> in.getLong());
+            long[] ring = new long[WORDS];
+            Arrays.setAll(ring, word -> in.getLong());
+            session.setExecuted(ring);
             sessions.put(session.id, session);
         }
+        size = sessions.size();
     }
 
     public byte[] encode() {
@@ -120,7 +160,7 @@ public final class SessionTable {
                 .forEach(session -> {
                     out.putLong(session.id).putLong(session.token).putLong(session.lastUsedIndex);
                     out.putLong(session.highest).putLong(session.lowestNeeded);
-                    Arrays.stream(session.executed).forEach(out::putLong);
+                    IntStream.range(0, WORDS).forEach(word -> out.putLong(session.executedWord(word)));
                 });
         return out.array();
     }
@@ -135,6 +175,11 @@ public final class SessionTable {
                 apply(cursor.index(), block.bytes(), cursor.payloadOffset(), cursor.contentLength());
             }
         }
+    }
+
+    /** The number of open sessions. Thread safe. */
+    int size() {
+        return size;
     }
 
     SkippedEntries skippedEntries() {
@@ -156,6 +201,7 @@ public final class SessionTable {
                 remove(Collections.min(sessions.values(), Comparator.comparingLong(each -> each.lastUsedIndex)).id);
             }
             sessions.put(index, new Session(index, SessionEntry.token(bytes, offset), index));
+            size = sessions.size();
             return Verdict.CONTROL;
         }
         if (operation != SessionEntry.COMMAND && operation != SessionEntry.CLOSE) {
@@ -204,6 +250,7 @@ public final class SessionTable {
 
     private void remove(long sessionId) {
         sessions.remove(sessionId);
+        size = sessions.size();
         recent = null;
     }
 }

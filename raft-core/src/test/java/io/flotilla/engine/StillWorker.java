@@ -1,6 +1,7 @@
 package io.flotilla.engine;
 
 import io.flotilla.config.EngineConfig;
+import io.flotilla.config.Limits;
 import io.flotilla.config.SnapshotLimits;
 import io.flotilla.engine.flow.PeerLinks;
 import io.flotilla.engine.identity.AddressBook;
@@ -59,7 +60,7 @@ final class StillWorker {
         return new EngineContext(
                 EngineConfig.DEFAULT,
                 InternalLimits.PRODUCTION,
-                MessageLimits.DEFAULT,
+                new MessageLimits(Limits.MAX_PAYLOAD_BYTES, EngineConfig.DEFAULT.maxBytesInMemory()),
                 clock,
                 random,
                 new PeerLinks(transport, clock, 1 << 20, 1),

@@ -77,6 +77,10 @@ final class HostInfoMeters {
                 "Connections of clients",
                 info -> info.underWay().getOrDefault("client_connections", 0L));
         gauge(
+                "flotilla.sessions",
+                "Open sessions of the local replicas",
+                info -> info.counters().getOrDefault("sessions", 0L));
+        gauge(
                 "flotilla.log.disk.bytes",
                 "Size of the log store on disk",
                 info -> info.store().fileBytes());

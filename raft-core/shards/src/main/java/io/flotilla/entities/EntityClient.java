@@ -6,6 +6,7 @@ import io.flotilla.Codec;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupCodec;
 import io.flotilla.json.JsonCodecException;
+import io.flotilla.request.CancellingFuture;
 import io.flotilla.shards.KeyedCommand;
 import io.flotilla.shards.LoadFailedException;
 import io.flotilla.shards.LoadReport;
@@ -83,22 +84,25 @@ public final class EntityClient<E extends Entity<?>> {
      */
     public <R extends @Nullable Object> CompletableFuture<R> call(String id, String requestId, Command<R> command) {
         Objects.requireNonNull(requestId, "requestId");
-        return Failures.checked(() -> shards.propose(keyOf(id), requestId, encode(command), timeout))
-                .thenApply(result -> answerOf(command, result.data()));
+        return CancellingFuture.map(
+                Failures.checked(() -> shards.propose(keyOf(id), requestId, encode(command), timeout)),
+                result -> answerOf(command, result.data()));
     }
 
     /**
      * As {@link #call(String, String, Command)}, but a repetition after the outcome {@code UNKNOWN} could run it twice.
      */
     public <R extends @Nullable Object> CompletableFuture<R> call(String id, Command<R> command) {
-        return Failures.checked(() -> shards.propose(keyOf(id), encode(command), timeout))
-                .thenApply(result -> answerOf(command, result.data()));
+        return CancellingFuture.map(
+                Failures.checked(() -> shards.propose(keyOf(id), encode(command), timeout)),
+                result -> answerOf(command, result.data()));
     }
 
     /** Performs a linearizable read. Fails with {@code Rejected} or {@code LookupFailed} if the handler throws. */
     public <R extends @Nullable Object> CompletableFuture<R> query(String id, Query<R> query) {
-        return Failures.checked(() -> shards.read(keyOf(id), encode(query), timeout))
-                .thenApply(answer -> readAnswer(query.getClass(), answer));
+        return CancellingFuture.map(
+                Failures.checked(() -> shards.read(keyOf(id), encode(query), timeout)),
+                answer -> readAnswer(query.getClass(), answer));
     }
 
     /**

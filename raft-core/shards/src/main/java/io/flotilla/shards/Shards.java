@@ -7,6 +7,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.GroupCaller;
 import io.flotilla.NodeHost;
 import io.flotilla.config.Limits;
+import io.flotilla.request.CancellingFuture;
 import io.flotilla.shards.client.Finder;
 import io.flotilla.shards.client.HostChecks;
 import io.flotilla.shards.client.LoadShare;
@@ -242,8 +243,9 @@ public final class Shards {
 
     /** Performs a linearizable read of the partition of a key, and returns the state machine's answer. */
     public CompletableFuture<byte @Nullable []> read(byte[] key, byte[] query, Duration timeout) {
-        return checked(() -> send(hashOf(key), Envelope.user(key, sized(query)), false, Poll.millisOf(timeout)))
-                .thenApply(Result::data);
+        return CancellingFuture.<Result, byte @Nullable []>map(
+                checked(() -> send(hashOf(key), Envelope.user(key, sized(query)), false, Poll.millisOf(timeout))),
+                Result::data);
     }
 
     /**

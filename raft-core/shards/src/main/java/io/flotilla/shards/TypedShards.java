@@ -3,6 +3,7 @@ package io.flotilla.shards;
 import io.flotilla.Codec;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupCodec;
+import io.flotilla.request.CancellingFuture;
 import io.flotilla.shards.client.BulkLoad;
 import io.flotilla.shards.client.MatchStream;
 import io.flotilla.shards.format.Failures;
@@ -73,8 +74,9 @@ public final class TypedShards<C, Q, R> {
 
     /** As {@link Shards#read}. */
     public CompletableFuture<@Nullable R> read(String key, Q query, Duration timeout) {
-        return Failures.checked(() -> shards.read(keyOf(key), encode(codec.queries(), query), timeout))
-                .<@Nullable R>thenApply(answer -> answer == null ? null : decodeAnswer(answer));
+        return CancellingFuture.<byte @Nullable [], @Nullable R>map(
+                Failures.checked(() -> shards.read(keyOf(key), encode(codec.queries(), query), timeout)),
+                answer -> answer == null ? null : decodeAnswer(answer));
     }
 
     /** As {@link Shards#find}. */
@@ -199,9 +201,10 @@ public final class TypedShards<C, Q, R> {
 
     private CompletableFuture<R> send(String key, @Nullable String requestId, C command, Duration timeout) {
         int version = versionOf(command);
-        return Failures.checked(() ->
-                        shards.propose(keyOf(key), requestId, version, encode(codec.commands(), command), timeout))
-                .thenApply(this::decodeResult);
+        return CancellingFuture.map(
+                Failures.checked(() ->
+                        shards.propose(keyOf(key), requestId, version, encode(codec.commands(), command), timeout)),
+                this::decodeResult);
     }
 
     private BulkLoad.Request<R> request(Shards loading, String key, @Nullable String requestId, C command) {

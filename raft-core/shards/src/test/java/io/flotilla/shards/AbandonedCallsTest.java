@@ -119,6 +119,24 @@ class AbandonedCallsTest extends ShardFaults {
     }
 
     @Test
+    void cancelledCallIsNotSentAfterAnOutage() {
+        List<String> down = hostsOf(FIRST).subList(0, 2);
+        down.forEach(cluster::crash);
+        CompletableFuture<Integer> kept = jobs.call("a", new Job.Add("kept", 0));
+        cluster.stage.runFor(5_000);
+        List<CompletableFuture<Integer>> calls = List.of(
+                jobs.call("a", new Job.Add("plain", 0)), otherClient.call("a", "id", new Job.Add("with an id", 0)));
+        cluster.stage.runFor(1_000);
+        calls.forEach(call -> assertThat(call.cancel(true)).isTrue());
+        down.forEach(cluster::start);
+        cluster.await(kept);
+        jobs.call("a", new Job.Add("at once", 0)).cancel(true);
+        cluster.stage.runFor(20_000);
+
+        assertThat(cluster.await(jobs.query("a", new Job.Get()))).containsExactly("kept");
+    }
+
+    @Test
     void keyServesAClientAtOnceAfterItsSlowCommandHasEnded() {
         timeOutBehindASlowCommand("a");
 

@@ -44,7 +44,7 @@ final class IncomingResults {
         Incoming known = byRequestId.get(requestId);
         PieceBuffer buffer = known == null ? null : known.buffer();
         if (buffer == null && next.piece().offset() == 0) {
-            FlotillaException refusal = tryAdmit(request, fromHost, total);
+            FlotillaException refusal = tryAdmit(request, fromHost, next.index(), total);
             if (refusal != null) {
                 return failure(next, request, refusal);
             }
@@ -67,13 +67,11 @@ final class IncomingResults {
     }
 
     /** Reserves memory for a result. Returns null on success, and otherwise the error. */
-    private @Nullable FlotillaException tryAdmit(Request request, String fromHost, int total) {
-        // A subscriber must get every committed command, whatever its host's setting.
-        boolean isFetch = request instanceof HostCallRequest call && LogFetch.isService(call.service());
-        int maxBytes = isFetch ? LogFetch.LARGE_BYTES : limits.maxResultBytes();
-        if (total > maxBytes) {
-            return new FlotillaException.PayloadTooBig("the result has " + total + " bytes, but this host accepts "
-                    + maxBytes + "; raise its maxMessageBytes");
+    private @Nullable FlotillaException tryAdmit(Request request, String fromHost, long index, int total) {
+        FlotillaException refusal =
+                request instanceof Proposal ? limits.resultRefusal(index, total) : answerRefusal(request, total);
+        if (refusal != null) {
+            return refusal;
         }
         return !budget.tryReserve(fromHost, total)
                 ? new FlotillaException.Busy("the result of " + total
@@ -81,10 +79,20 @@ final class IncomingResults {
                 : null;
     }
 
+    private @Nullable FlotillaException answerRefusal(Request request, int total) {
+        // A subscriber must get every committed command, whatever its host's setting.
+        boolean isFetch = request instanceof HostCallRequest call && LogFetch.isService(call.service());
+        int maxBytes = isFetch ? LogFetch.LARGE_BYTES : limits.maxAnswerBytes();
+        return total <= maxBytes
+                ? null
+                : new FlotillaException.PayloadTooBig("the result has " + total + " bytes, but this host accepts "
+                        + maxBytes + "; raise its maxMessageBytes");
+    }
+
     private static HostResponse failure(ResultPiece piece, Request request, FlotillaException cause) {
         return ForwardedFailure.toResponse(
                 piece.requestId(),
-                request instanceof Proposal
+                request instanceof Proposal && cause.outcome() != Outcome.APPLIED
                         ? new FlotillaException.ResultUnavailable(
                                 "the command was applied at index " + piece.index() + ", but " + cause.getMessage())
                         : cause);

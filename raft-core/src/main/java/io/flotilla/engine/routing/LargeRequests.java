@@ -96,6 +96,11 @@ final class LargeRequests {
         new PieceSender(outbound.sender(entry.host()), entry.request().groupId(), payload, false) {
             @Override
             void send(Piece piece) {
+                if (piece.offset() == 0 && entry.request().future().isWithdrawn()) {
+                    table.take(FORWARDED, requestId);
+                    fail.accept(entry.request(), RoutingErrors.withdrawn());
+                    return;
+                }
                 transfer.isSent = piece.isLast();
                 outbound.send(
                         entry.host(), Forwarding.message(entry.request(), piece, requestId, groupUid, timers.nowNs()));

@@ -249,7 +249,8 @@ public final class HostAssembly {
                 new TaskLoop("named-files", clock, engine.threads()::startAgent),
                 sessions::proposeInOrder,
                 (groupId, query, timeout) ->
-                        HostReads.asBytes(calls.read(groupId, query, ReadRequest.READ_INDEX, timeout)));
+                        HostReads.asBytes(calls.read(groupId, query, ReadRequest.READ_INDEX, timeout)),
+                sessions::onDestroyed);
     }
 
     private HostGroups createGroups(GroupCreator creator) {
@@ -396,7 +397,11 @@ public final class HostAssembly {
 
     public HostInfo info() {
         List<GroupInfo> infos = new ArrayList<>();
-        replicas.all().forEach(handle -> infos.add(handle.info()));
+        var counters = new TreeMap<>(engine.counters());
+        replicas.all().forEach(handle -> {
+            infos.add(handle.info());
+            counters.merge("sessions", (long) handle.machine().sessionCount(), Long::sum);
+        });
         return new HostInfo(
                 config.deployment(),
                 config.hostId(),
@@ -405,7 +410,7 @@ public final class HostAssembly {
                 infos,
                 new TreeMap<>(transport.connections()),
                 store.info(),
-                engine.counters(),
+                counters,
                 clients.addGauges(engine.gauges()),
                 engine.network().links().info(),
                 engine.logBudget().info(),

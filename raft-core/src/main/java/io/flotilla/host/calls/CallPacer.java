@@ -3,6 +3,7 @@ package io.flotilla.host.calls;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.request.CallerFuture;
+import io.flotilla.request.CancellingFuture;
 import io.flotilla.request.Futures;
 import io.flotilla.request.Request;
 import java.time.Duration;
@@ -174,16 +175,11 @@ public final class CallPacer {
 
     /** A new future for the caller of {@code call}. Cancelling it drops the call, if that still waits for its turn. */
     public static <T extends @Nullable Object> CompletableFuture<T> cancelling(CompletableFuture<?> call) {
-        return new CallerFuture<>() {
-            @Override
-            public boolean cancel(boolean mayInterruptIfRunning) {
-                boolean cancelled = super.cancel(mayInterruptIfRunning);
-                if (cancelled && call instanceof CallPacer.Call) {
-                    call.cancel(false);
-                }
-                return cancelled;
-            }
-        };
+        CancellingFuture<T> result = new CancellingFuture<>();
+        if (call instanceof CallPacer.Call) {
+            result.setStep(call);
+        }
+        return result;
     }
 
     /** By how much calls should lengthen their pauses, so that those without a slot add no retries. At least 1. */

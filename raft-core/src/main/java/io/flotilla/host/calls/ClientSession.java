@@ -241,10 +241,6 @@ final class ClientSession implements Session {
         }
     }
 
-    long usedNs() {
-        return usedNs;
-    }
-
     void onUsed(long nowNs) {
         if (nowNs - usedNs > USE_PRECISION_NS) { // rarely writes, because many threads read this object
             usedNs = nowNs;

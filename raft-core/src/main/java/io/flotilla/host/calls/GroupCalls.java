@@ -19,6 +19,7 @@ import io.flotilla.model.internal.MembershipEdit;
 import io.flotilla.replica.MembershipTargets;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.CallerFuture;
+import io.flotilla.request.CancellingFuture;
 import io.flotilla.request.Futures;
 import io.flotilla.request.GroupCallRequest;
 import io.flotilla.request.MembershipRequest;
@@ -68,9 +69,11 @@ public final class GroupCalls implements SessionOpener {
                             HostMetrics.Operation.READ,
                             MessageLimits.tooBig(query.length, requests.limits().maxBytes()));
         }
-        CallerFuture<@Nullable Object> answer = new CallerFuture<>();
+        CancellingFuture<@Nullable Object> answer = new CancellingFuture<>();
         requests.metrics().countWhenDone(HostMetrics.Operation.READ, answer);
-        return Futures.relay(query(groupId, query, lease, timeout).thenApply(bytes -> bytes), answer);
+        CompletableFuture<byte @Nullable []> sent = query(groupId, query, lease, timeout);
+        answer.setStep(sent);
+        return Futures.relay(sent.thenApply(bytes -> bytes), answer);
     }
 
     /** Reads on the leader, without counting the read in the metrics. */

@@ -6,7 +6,7 @@ import io.flotilla.ProposalResult;
 import io.flotilla.client.ManagedSessions;
 import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
-import io.flotilla.request.CallerFuture;
+import io.flotilla.request.CancellingFuture;
 import io.flotilla.request.Futures;
 import io.flotilla.request.MessageLimits;
 import io.flotilla.request.Request;
@@ -17,9 +17,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Proposes commands through the sessions that a host or a client shares between its callers. Thread safe. */
 public final class HostSessions implements ManagedSessions {
-    /** The group of a session that has been unused for longer may be asleep. */
-    private static final long RECENT_NS = 10_000_000_000L;
-
     private final RequestPort requests;
     private final SessionOpener opener;
     private final SessionPool forProposals;
@@ -127,13 +124,11 @@ public final class HostSessions implements ManagedSessions {
     }
 
     /**
-     * Closes the sessions that {@link #propose} has used recently. The others are left to their leaders, so that no
-     * group wakes. Those of {@link #prepare} stay, for stored commands.
+     * Closes the sessions of {@link #propose}, except in sleeping groups, where they expire. Those of {@link #prepare}
+     * stay, for stored commands.
      */
     public CompletableFuture<@Nullable Void> close(Duration timeout) {
-        long nowNs = requests.nowNs();
         return Futures.allSettled(Stream.concat(forProposals.sessions().stream(), forOrdered.sessions().stream())
-                .filter(session -> nowNs - session.usedNs() < RECENT_NS)
                 .map(session -> session.close(timeout))
                 .toList());
     }
@@ -162,7 +157,7 @@ public final class HostSessions implements ManagedSessions {
      * A command that moves to a new session if its session expires, but only if none of its attempts can have been
      * applied.
      */
-    private final class ManagedProposal extends CallerFuture<ProposalResult> {
+    private final class ManagedProposal extends CancellingFuture<ProposalResult> {
         private final long groupId;
         private final long startNs;
         private final long deadlineNs;
@@ -170,8 +165,6 @@ public final class HostSessions implements ManagedSessions {
         private final long reservedNs;
 
         private final boolean isOrdered;
-
-        private volatile @Nullable SessionProposal current;
 
         ManagedProposal(long groupId, long startNs, long deadlineNs, long reservedNs, boolean isOrdered) {
             this.groupId = groupId;
@@ -264,7 +257,7 @@ public final class HostSessions implements ManagedSessions {
                 proposal.reserveForUnknownOutcome(reservedNs);
                 proposal.setUsesReserve(usesReserve);
                 session.onUsed(startNs);
-                current = proposal;
+                setStep(proposal);
             }
             return proposal;
         }
@@ -274,7 +267,6 @@ public final class HostSessions implements ManagedSessions {
                 SessionProposal proposal,
                 @Nullable ProposalResult result,
                 @Nullable Throwable failure) {
-            current = null;
             if (failure instanceof FlotillaException.GroupDestroyed) {
                 pool().discard(groupId, session.id());
             }
@@ -292,17 +284,6 @@ public final class HostSessions implements ManagedSessions {
             } else {
                 completeExceptionally(failure);
             }
-        }
-
-        /** Cancels the future and ends the retries. An attempt that was already sent may still be applied. */
-        @Override
-        public boolean cancel(boolean mayInterruptIfRunning) {
-            boolean cancelled = super.cancel(mayInterruptIfRunning);
-            SessionProposal proposal = current;
-            if (cancelled && proposal != null) {
-                proposal.cancel(false);
-            }
-            return cancelled;
         }
     }
 }

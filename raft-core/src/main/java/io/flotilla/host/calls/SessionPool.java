@@ -37,6 +37,8 @@ final class SessionPool {
     /** The memory of a waiter's own objects. It exceeds that of its proposal, which therefore fits in its place. */
     private static final long WAITER_BYTES = 256;
 
+    private static final long SWEEP_INTERVAL_NS = 60_000_000_000L;
+
     /** The turn of a call that has not had one yet. */
     static final long NO_TURN = Long.MAX_VALUE;
 
@@ -114,17 +116,19 @@ final class SessionPool {
     private final Alarm alarm;
     private final Map<Long, ClientSession> sessions = new ConcurrentHashMap<>();
 
-    // These three are guarded by this, as are the queues and the waiters.
+    // These four are guarded by this, as are the queues and the waiters.
     private final Map<Long, Queue> queues = new TreeMap<>();
     private final TreeSet<Waiter> byDueTime = new TreeSet<>(
             Comparator.<Waiter>comparingLong(waiter -> waiter.dueNs).thenComparingLong(waiter -> waiter.number));
     private long lastNumber;
+    private long sweptNs;
 
     SessionPool(RequestPort requests, SessionOpener opener, boolean isManaged) {
         this.requests = requests;
         this.opener = opener;
         this.isManaged = isManaged;
         this.alarm = new Alarm(requests, this::onAlarm);
+        this.sweptNs = requests.nowNs();
     }
 
     /** Returns the group's session; null if none is open, or its leader may have closed it as unused. */
@@ -301,6 +305,21 @@ final class SessionPool {
         if (opened != null) {
             opened.setQueue(() -> serve(queue));
             sessions.put(queue.groupId, opened);
+            forgetUnusable();
+        }
+    }
+
+    /** Drops the sessions that no call would use again. Only an opening adds one, so that is often enough. */
+    private void forgetUnusable() {
+        long nowNs = requests.nowNs();
+        if (nowNs - sweptNs >= SWEEP_INTERVAL_NS) {
+            sweptNs = nowNs;
+            for (ClientSession session : new TreeMap<>(sessions).values()) {
+                long groupId = session.groupId();
+                if (!queues.containsKey(groupId) && findForCall(groupId, nowNs) == null && !session.hasUnreturned()) {
+                    discard(groupId, session.id());
+                }
+            }
         }
     }
 

@@ -96,7 +96,8 @@ public final class ClientAssembly {
                         requests, (service, request, timeout) -> call("", service, request, timeout), this::nextToken),
                 new TaskLoop("named-files", clock, agent -> threads.start(agent, this::onFailure)),
                 sessions::proposeInOrder,
-                (groupId, query, timeout) -> query(groupId, query, false, timeout));
+                (groupId, query, timeout) -> query(groupId, query, false, timeout),
+                sessions::onDestroyed);
     }
 
     private long nextToken() {

@@ -65,9 +65,4 @@ final class ClientErrors {
                 ? new FlotillaException.PayloadTooBig("a read has succeeded, but " + text)
                 : new FlotillaException.ResultUnavailable(done + ", but " + text);
     }
-
-    /** Nobody sees this error, because the caller has completed the future. */
-    static FlotillaException cancelled() {
-        return new FlotillaException.Stopped(Outcome.NOT_APPLIED, "the call was cancelled");
-    }
 }

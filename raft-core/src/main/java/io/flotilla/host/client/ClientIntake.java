@@ -44,7 +44,7 @@ final class ClientIntake implements RequestPort {
 
     ClientIntake(ClientContext client, LongConsumer onDestroyed) {
         this.client = client;
-        this.limits = new MessageLimits(client.config.maxMessageBytes());
+        this.limits = new MessageLimits(client.config.maxMessageBytes(), client.config.maxBytesInMemory());
         this.memory = new RequestMemory(client.config.maxBytesInMemory(), client::nowNs);
         this.router = new ClientRouter(client, memory, onDestroyed);
     }

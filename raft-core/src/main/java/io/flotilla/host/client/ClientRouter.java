@@ -152,6 +152,15 @@ final class ClientRouter implements ServerConnection.Events {
     }
 
     @Override
+    public void onWithdrawn(RemoteCall call) {
+        Route route = call.route;
+        calls.fail(call, RoutingErrors.withdrawn());
+        if (route != null) {
+            routes.sendWaiting(route);
+        }
+    }
+
+    @Override
     public void onClosed(ServerConnection connection, String problem, @Nullable FlotillaException refusal) {
         pool.onClosed(connection, problem, refusal);
         if (closed) {

@@ -1,6 +1,7 @@
 package io.flotilla.host.client;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.engine.routing.RoutingErrors;
 import io.flotilla.host.calls.ClientServices;
 import io.flotilla.host.calls.ClientServices.Server;
 import io.flotilla.host.calls.RetryRules;
@@ -88,6 +89,10 @@ final class LeaderRoutes {
     void retry(Route route, RemoteCall call, FlotillaException cause) {
         forgetLeader(route, call);
         route.problem = cause;
+        if (call.isClosingByCaller()) {
+            calls.fail(call, cause); // its session repeats it after a pause
+            return;
+        }
         if (call.request instanceof SessionAttempt attempt && attempt.isOrdered()) {
             refresh(route);
             calls.fail(call, cause); // its session repeats it, together with the commands around it
@@ -170,16 +175,31 @@ final class LeaderRoutes {
                 && maySend(route, route.waiting.firstEntry().getValue(), server, nowNs)) {
             RemoteCall next = route.waiting.remove(route.waiting.firstKey());
             if (next != null && next.request.isDone()) {
-                calls.fail(next, ClientErrors.cancelled());
+                calls.fail(next, RoutingErrors.withdrawn());
             } else if (next != null) {
                 send(route, next, server, nowNs);
             }
+        }
+        while (route.leader == null && !route.waiting.isEmpty() && tryRelayClosing(route)) {
+            route.waiting.pollFirstEntry();
         }
         if (route.waiting.isEmpty()) {
             blocked.remove(route);
         } else if (route.leader == null) {
             refresh(route);
         }
+    }
+
+    /** Lets any server forward the next call if it closes a session, because a lookup would wake the group. */
+    private boolean tryRelayClosing(Route route) {
+        RemoteCall call = route.waiting.firstEntry().getValue();
+        ServerConnection server = call.isClosingByCaller() ? pool.anyUsable(route.cursor++) : null;
+        if (server != null) {
+            call.leaderOnly = false;
+            route.sentBytes += call.weight();
+            server.add(call);
+        }
+        return server != null;
     }
 
     private boolean maySend(Route route, RemoteCall call, ServerConnection server, long nowNs) {

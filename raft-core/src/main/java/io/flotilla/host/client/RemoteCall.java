@@ -96,6 +96,10 @@ final class RemoteCall {
         return kind != Kind.HOST && !(request instanceof Proposal);
     }
 
+    boolean isClosingByCaller() {
+        return request instanceof Proposal proposal && proposal.isClosingByCaller();
+    }
+
     /** Returns the whole request, which then counts as sent. */
     HostRequest takeMessage(long nowNs) {
         sent = true;

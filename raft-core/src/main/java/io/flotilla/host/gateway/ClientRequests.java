@@ -216,11 +216,10 @@ final class ClientRequests {
 
     private HostResponse.ProposeOk response(long requestId, ProposalResult result) {
         byte[] data = result.data();
-        int limit = host.requests().limits().maxResultBytes();
-        if (data != null && data.length > limit) {
-            throw new FlotillaException.ResultUnavailable("the command was applied at index " + result.index()
-                    + ", but its result of " + data.length + " bytes exceeds the limit of " + limit
-                    + "; fetch large values with a read, or raise maxMessageBytes");
+        FlotillaException refusal =
+                data == null ? null : host.requests().limits().resultRefusal(result.index(), data.length);
+        if (refusal != null) {
+            throw refusal;
         }
         return new HostResponse.ProposeOk(requestId, result.index(), result.term(), result.value(), data);
     }

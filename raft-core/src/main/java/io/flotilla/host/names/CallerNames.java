@@ -18,6 +18,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -31,18 +32,27 @@ public final class CallerNames implements NamedGroups {
 
     private final Sender<ProposalResult> proposer;
     private final Sender<byte @Nullable []> reader;
+    private final LongConsumer onEnded;
     private final NameCalls calls;
     private final NameRoutes routes;
     private final FileThread files;
 
-    /** @param fileLoop reads and writes the caller's files; {@link #close} stops it */
+    /**
+     * @param fileLoop reads and writes the caller's files; {@link #close} stops it
+     * @param onEnded gets the id of each group that this caller has destroyed or replaced
+     */
     public CallerNames(
-            NameCalls calls, TaskLoop fileLoop, Sender<ProposalResult> proposer, Sender<byte @Nullable []> reader) {
+            NameCalls calls,
+            TaskLoop fileLoop,
+            Sender<ProposalResult> proposer,
+            Sender<byte @Nullable []> reader,
+            LongConsumer onEnded) {
         this.calls = calls;
         this.routes = new NameRoutes(calls);
         this.files = new FileThread(fileLoop);
         this.proposer = proposer;
         this.reader = reader;
+        this.onEnded = onEnded;
     }
 
     @Override
@@ -123,7 +133,10 @@ public final class CallerNames implements NamedGroups {
     public CompletableFuture<Long> replace(String name, long groupId, Path file, Duration timeout) {
         return checked(name, () -> {
             NameRules.requireId(groupId);
-            return restore(name, groupId, file, timeout);
+            return Futures.map(restore(name, groupId, file, timeout), newId -> {
+                onEnded.accept(groupId);
+                return newId;
+            });
         });
     }
 
@@ -196,6 +209,7 @@ public final class CallerNames implements NamedGroups {
         });
         return Futures.map(ended, groupId -> {
             routes.forget(group.name(), group.groupId());
+            onEnded.accept(group.groupId());
             return groupId;
         });
     }

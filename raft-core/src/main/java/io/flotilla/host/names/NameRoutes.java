@@ -6,7 +6,7 @@ import io.flotilla.Outcome;
 import io.flotilla.host.calls.RequestPort;
 import io.flotilla.host.calls.RetryRules;
 import io.flotilla.host.names.CallerNames.Sender;
-import io.flotilla.request.CallerFuture;
+import io.flotilla.request.CancellingFuture;
 import io.flotilla.request.Futures;
 import io.flotilla.request.Request;
 import java.time.Duration;
@@ -59,7 +59,7 @@ final class NameRoutes {
         }
     }
 
-    private final class Call<T extends @Nullable Object> extends CallerFuture<T> {
+    private final class Call<T extends @Nullable Object> extends CancellingFuture<T> {
         final long number = numbers.incrementAndGet();
         final Route route;
         final byte[] payload;
@@ -92,8 +92,9 @@ final class NameRoutes {
                 route.lastCommand = number;
                 route.lastCommandGroup = groupId;
             }
-            var unused = sender.send(groupId, payload, Duration.ofNanos(leftNs))
-                    .whenComplete((result, cause) -> onAnswer(groupId, result, cause));
+            CompletableFuture<T> sent = sender.send(groupId, payload, Duration.ofNanos(leftNs));
+            setStep(sent);
+            var unused = sent.whenComplete((result, cause) -> onAnswer(groupId, result, cause));
         }
 
         private void onAnswer(long groupId, @Nullable T result, @Nullable Throwable cause) {

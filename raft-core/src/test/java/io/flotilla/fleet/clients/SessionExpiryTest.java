@@ -101,6 +101,56 @@ class SessionExpiryTest {
         assertThat(fleet.host(1).info().counters()).containsEntry("replicas_asleep", 1L);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void clientClosesItsSessionInAGroupThatIsAwake(boolean leaderMoves) {
+        ClusterClient client = service.start("h1:1").client();
+        count = fleet.await(client.propose(1, COMMAND, TIMEOUT)).value();
+        if (leaderMoves) {
+            fleet.await(fleet.host(1).transferLeadership(1, 2, TIMEOUT));
+        }
+        for (int second = 0; second < 60; second++) {
+            write(1);
+            stage.runFor(1_000);
+        }
+        assertThat(fleet.host(3).info().counters()).containsEntry("sessions", 2L);
+
+        client.close();
+
+        assertThat(sessions()).isEqualTo(1);
+        assertThat(fleet.host(3).info().counters()).containsEntry("sessions", 1L);
+    }
+
+    @Test
+    void clientThatKnowsNoLeaderWakesNoGroupWhenItCloses() {
+        ClusterClient client = service.start("h1:1").client();
+        fleet.await(client.propose(1, COMMAND, TIMEOUT));
+        fleet.await(fleet.host(1).transferLeadership(1, 2, TIMEOUT));
+        stage.runFor(MINUTE_MS);
+
+        client.close();
+
+        assertThat(sessions()).isEqualTo(1);
+        for (int host = 1; host <= 3; host++) {
+            assertThat(fleet.host(host).info().counters()).containsEntry("replicas_asleep", 1L);
+        }
+    }
+
+    @Test
+    void readThatWakesAGroupLetsItCloseTheExpiredSessions() {
+        write(2);
+        write(3);
+        stage.runFor(MINUTE_MS);
+        stage.sleep(31 * MINUTE_MS);
+        assertThat(sessions()).isEqualTo(2);
+
+        fleet.await(fleet.host(2).query(1, Service.COUNT, TIMEOUT));
+        stage.runFor(2_000);
+
+        assertThat(sessions()).isZero();
+        write(2);
+    }
+
     private void write(int host) {
         assertThat(fleet.await(fleet.host(host).propose(1, COMMAND, TIMEOUT)).value())
                 .isEqualTo(++count);

@@ -72,6 +72,23 @@ class NamedCallsTest {
     }
 
     @Test
+    void cancelledCommandIsNotSentAfterAnOutage() {
+        hosts.create("acme", "kept");
+        NamedGroups onHost = NamedGroups.of(hosts.host(1));
+        hosts.await(onHost.propose("acme", word("too"), TIMEOUT));
+        List.of("h2", "h3").forEach(hosts.stage::crash);
+        hosts.stage.runFor(8_000);
+
+        var calls = List.of(tenants.propose("acme", word("a"), TIMEOUT), onHost.propose("acme", word("b"), TIMEOUT));
+        hosts.stage.runFor(2_000);
+        calls.forEach(call -> assertThat(call.cancel(true)).isTrue());
+        List.of("h2", "h3").forEach(hosts::open);
+        hosts.stage.runFor(20_000);
+
+        assertThat(hosts.words("acme")).containsExactly("kept", "too");
+    }
+
+    @Test
     void groupThatIsDestroyedByItsIdFreesItsName() {
         long first = hosts.create("acme", "a");
 

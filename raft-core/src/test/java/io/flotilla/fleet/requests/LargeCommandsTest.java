@@ -134,7 +134,7 @@ class LargeCommandsTest {
     }
 
     @Test
-    void hostWithALowerLimitAppliesAndSubscribesButGetsNoLargeResult() {
+    void hostWithALowerLimitAppliesSubscribesAndGetsALargeResult() {
         lowerLimit(3);
         lowerLimit(4);
         long from = fleet.await(fleet.host(1).reads().endPosition(1, TIMEOUT)).nextIndex();
@@ -144,10 +144,9 @@ class LargeCommandsTest {
         long index = fleet.await(fleet.host(1).propose(command, TIMEOUT)).index();
         fleet.assertFails(
                 fleet.host(2).propose(command, TIMEOUT), FlotillaException.ResultUnavailable.class, Outcome.APPLIED);
-        fleet.assertFails(
-                fleet.host(3).propose(1, Fleet.COMMAND, TIMEOUT, Routing.FORWARD),
-                FlotillaException.ResultUnavailable.class,
-                Outcome.APPLIED);
+        assertThat(fleet.await(fleet.host(3).propose(1, Fleet.COMMAND, TIMEOUT, Routing.FORWARD))
+                        .data())
+                .hasSize(LARGE.length);
 
         for (List<LogEntry> received : subscribers) {
             fleet.until(() -> received.size() >= 2);

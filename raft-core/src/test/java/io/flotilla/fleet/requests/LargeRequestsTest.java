@@ -2,13 +2,17 @@ package io.flotilla.fleet.requests;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.ClientAccess;
 import io.flotilla.FlotillaException;
+import io.flotilla.GroupCaller;
 import io.flotilla.LogEntry;
 import io.flotilla.LogPosition;
 import io.flotilla.Outcome;
 import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
+import io.flotilla.config.Limits;
 import io.flotilla.fleet.Fleet;
+import io.flotilla.sim.ClientProcess;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
 import io.flotilla.statemachine.SnapshotFile;
@@ -39,7 +43,9 @@ class LargeRequestsTest {
         EngineConfig engine = EngineConfig.forProcessors(16).withMaxBytesInMemory(maxBytesInMemory);
         Fleet fleet = new Fleet(
                 StateMachineKind.IN_MEMORY,
-                (host, config) -> config.maxMessageBytes(maxMessageBytes).engine(engine));
+                (host, config) -> config.maxMessageBytes(maxMessageBytes)
+                        .engine(engine)
+                        .clients(ClientAccess.writers(ClientAccess.ANY_CLIENT)));
         fleet.machines = (host, group) -> StateMachineFactory.inMemory((id, replica) -> new Machine());
         fleet.create(1, 3);
         return fleet;
@@ -140,6 +146,25 @@ class LargeRequestsTest {
         assertThat(fleet.await(second).data()).hasSize(resultBytes);
         assertThat(fleet.await(ofAnotherHost).data()).hasSize(resultBytes);
         fleet.assertFails(beyondTheLimit, FlotillaException.ResultUnavailable.class, Outcome.APPLIED);
+    }
+
+    @Test
+    void resultNeedsNoSettingUpToHalfOfTheMemory() {
+        Fleet fleet = start(Limits.MAX_PAYLOAD_BYTES, 16 * MIB);
+        ClientProcess relayed = fleet.stage.startClient("h5", List.of("h2:1"), config -> {});
+        relayed.network().setCut("h1", true);
+        ClientProcess direct = fleet.stage.startClient("h5", List.of("h1:1"), config -> {});
+
+        for (GroupCaller caller : List.of(fleet.host(2), fleet.host(4), direct.client(), relayed.client())) {
+            resultBytes = 8 * MIB;
+            assertThat(fleet.await(caller.propose(1, Fleet.COMMAND, LONG)).data())
+                    .hasSize(resultBytes);
+
+            resultBytes++;
+            var tooLarge = caller.propose(1, Fleet.COMMAND, LONG);
+            fleet.assertFails(tooLarge, FlotillaException.ResultUnavailable.class, Outcome.APPLIED);
+            assertThat(fleet.failure(tooLarge)).hasMessageContainingAll("8388609 bytes", "maxBytesInMemory");
+        }
     }
 
     @Test

@@ -6,7 +6,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.client.ManagedSessions;
 import io.flotilla.config.Limits;
-import io.flotilla.request.CallerFuture;
+import io.flotilla.request.CancellingFuture;
 import io.flotilla.shards.ShardScheduler;
 import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.Failures;
@@ -326,7 +326,7 @@ public final class Router implements Sender {
 
     /** One request. Its steps run one after another. */
     private final class Call {
-        final CompletableFuture<Result> result = new CallerFuture<>();
+        final CancellingFuture<Result> result = new CancellingFuture<>();
         final long number = lastCallNumber.incrementAndGet();
         /** The questions of its searches so far, which lengthen the pauses of the next. */
         int hops;
@@ -387,8 +387,10 @@ public final class Router implements Sender {
 
         private void read(long group, Duration left) {
             CompletableFuture<byte @Nullable []> answer = isRefusedQuery && caller instanceof NodeHost host
-                    ? host.reads().onLeader(group, request, left).<byte @Nullable []>thenApply(byte[].class::cast)
+                    ? CancellingFuture.<@Nullable Object, byte @Nullable []>map(
+                            host.reads().onLeader(group, request, left), byte[].class::cast)
                     : caller.query(group, request, left);
+            result.setStep(answer);
             Attempt attempt = begin(hash, group, owner -> {
                 answer.cancel(false);
                 await(owner, null);
@@ -410,28 +412,29 @@ public final class Router implements Sender {
             }
             Envelope.setRepairs(request, known);
             ManagedSessions sessions = usesReserve ? caller.sessions().usingReserve() : caller.sessions();
-            var unused = sessions.propose(group, request, left, Duration.ofMillis(leaderTimeoutMs))
-                    .whenComplete((answer, failure) -> {
-                        // Taken first, because the call's next attempt can begin before this callback ends.
-                        CompletableFuture<Boolean> awaited = takeProbe();
-                        boolean isRefused = failure == null && Envelope.isRefusal(answer.data());
-                        isRefusedCommand = isRefused;
-                        if (failure != null) {
-                            onFailure(group, Failures.cause(failure));
-                        } else if (Envelope.repairsOf(answer.term()) == known) {
-                            onAnswer(group, answer.value(), answer.data(), null);
-                        } else {
-                            routes.doubt(group);
-                            Threads.fail(
-                                    result,
-                                    new FlotillaException.Unavailable(
-                                            Outcome.UNKNOWN,
-                                            "group " + group
-                                                    + " was repaired, and may have forgotten an earlier attempt; read the key before you repeat the command",
-                                            null));
-                        }
-                        awaited.complete(failure == null && !isRefused);
-                    });
+            var sent = sessions.propose(group, request, left, Duration.ofMillis(leaderTimeoutMs));
+            result.setStep(sent);
+            var unused = sent.whenComplete((answer, failure) -> {
+                // Taken first, because the call's next attempt can begin before this callback ends.
+                CompletableFuture<Boolean> awaited = takeProbe();
+                boolean isRefused = failure == null && Envelope.isRefusal(answer.data());
+                isRefusedCommand = isRefused;
+                if (failure != null) {
+                    onFailure(group, Failures.cause(failure));
+                } else if (Envelope.repairsOf(answer.term()) == known) {
+                    onAnswer(group, answer.value(), answer.data(), null);
+                } else {
+                    routes.doubt(group);
+                    Threads.fail(
+                            result,
+                            new FlotillaException.Unavailable(
+                                    Outcome.UNKNOWN,
+                                    "group " + group
+                                            + " was repaired, and may have forgotten an earlier attempt; read the key before you repeat the command",
+                                    null));
+                }
+                awaited.complete(failure == null && !isRefused);
+            });
         }
 
         private CompletableFuture<Boolean> takeProbe() {

@@ -1,6 +1,7 @@
 package io.flotilla.shards.format;
 
 import io.flotilla.request.CallerFuture;
+import io.flotilla.request.CancellingFuture;
 import io.flotilla.request.OutOfMemoryExit;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -76,14 +77,8 @@ public final class Threads {
         if (source.isDone()) {
             return source;
         }
-        CompletableFuture<T> result = new CallerFuture<>() {
-            @Override
-            public boolean cancel(boolean mayInterrupt) {
-                boolean isCancelled = super.cancel(mayInterrupt);
-                source.cancel(mayInterrupt);
-                return isCancelled;
-            }
-        };
+        CancellingFuture<T> result = new CancellingFuture<>();
+        result.setStep(source);
         var unused = source.whenComplete((value, failure) -> {
             Runnable completion =
                     failure == null ? () -> result.complete(value) : () -> result.completeExceptionally(failure);

@@ -45,11 +45,19 @@ final class ExpiringSessions {
         }
         write(episode.host(2));
         episode.stage.runFor(5_000);
+        requireSessions(2);
+        episode.stage.sleep(31 * MINUTE_MS);
+        episode.await(episode.host(2).read(GROUP, "count", Episode.TIMEOUT)); // wakes the group without an entry
+        episode.stage.runFor(15_000);
+        requireSessions(1);
+        group.write(() -> own.propose(new byte[1], Episode.TIMEOUT));
+    }
+
+    private void requireSessions(int needed) {
         for (String host : MEMBERS) {
             int sessions = SessionCount.of(episode.stage.host(host), GROUP);
-            episode.require(sessions == 2, () -> host + " keeps " + sessions + " sessions, but two are needed");
+            episode.require(sessions == needed, () -> host + " keeps " + sessions + " sessions, not " + needed);
         }
-        group.write(() -> own.propose(new byte[1], Episode.TIMEOUT));
     }
 
     /** The single writes let the leader close the other callers' sessions, which the absent member misses. */

@@ -50,6 +50,9 @@ final class LargeMessages {
 
     private static final long GROUP = 1;
     private static final int BYTES = 1_100_000;
+    /** More than {@code maxMessageBytes}, which does not limit the result of a command. */
+    private static final int RESULT_BYTES = 1_200_000;
+
     private static final int ROUNDS = 3;
     private static final List<String> MEMBERS = List.of("h1", "h2", "h3");
 
@@ -69,7 +72,7 @@ final class LargeMessages {
         this.episode = episode;
         this.stage = episode.stage;
         episode.machines = hostId -> StateMachineFactory.inMemory((group, replica) -> new Machine(hostId));
-        episode.settings = config -> config.maxMessageBytes(Episode.MEMORY_BYTES / 2);
+        episode.settings = config -> config.maxMessageBytes(BYTES);
     }
 
     static void run(long seed) {
@@ -116,7 +119,9 @@ final class LargeMessages {
         };
         return reply.whenComplete((bytes, failure) -> episode.after(0, () -> {
             episode.require(
-                    failure != null || Arrays.equals(bytes, message(id)),
+                    failure != null
+                            || Arrays.equals(
+                                    bytes, Arrays.copyOf(message(id), kind == Call.QUERY ? BYTES : RESULT_BYTES)),
                     () -> kind + " " + id + " gets a wrong reply");
             if (kind != Call.QUERY) {
                 Outcome outcome = failure == null ? Outcome.APPLIED : outcomeOf(failure);
@@ -203,7 +208,7 @@ final class LargeMessages {
             int id = requireWhole(bytes);
             episode.require(!ran.get(id), () -> hostId + " runs command " + id + " twice");
             ran.set(id);
-            return new Result(id, bytes);
+            return new Result(id, Arrays.copyOf(bytes, RESULT_BYTES));
         }
 
         @Override

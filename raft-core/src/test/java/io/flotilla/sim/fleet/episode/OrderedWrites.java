@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 /**
  * Hosts and clients make default proposals without waiting, while their leader fails or evicts their sessions. Each
  * command is applied at most once, and each caller's successes are in order. No call may fail, unless single messages
- * are lost.
+ * are lost. Some calls are cancelled: one that has not left by then is never applied.
  */
 final class OrderedWrites {
     private enum Fault {
@@ -52,6 +52,8 @@ final class OrderedWrites {
     private final Map<String, List<CompletableFuture<ProposalResult>>> writes = new TreeMap<>();
 
     private long count;
+    /** The calls of this round that were cancelled after they may have left. */
+    private int abandoned;
 
     OrderedWrites(Episode episode) {
         this.episode = episode;
@@ -175,7 +177,21 @@ final class OrderedWrites {
         while (episode.stage.nowMs() < untilMs) {
             callers.forEach((name, caller) -> writes.computeIfAbsent(name, any -> new ArrayList<>())
                     .add(caller.propose(GROUP, new byte[1], Episode.TIMEOUT)));
+            if (episode.numbers.chance(10)) {
+                callers.values().forEach(this::writeAndCancel);
+            }
             episode.stage.runFor(episode.numbers.pick(0, 1, 10, 40));
+        }
+    }
+
+    /** Late cancellations are rare, because each widens the range in which a wrong count could hide. */
+    private void writeAndCancel(GroupCaller caller) {
+        CompletableFuture<ProposalResult> call = caller.propose(GROUP, new byte[1], Episode.TIMEOUT);
+        if (episode.numbers.chance(95)) {
+            call.cancel(false);
+        } else {
+            abandoned++;
+            episode.after(episode.numbers.pick(1, 50, 400), () -> call.cancel(false));
         }
     }
 
@@ -183,7 +199,7 @@ final class OrderedWrites {
     private void check(Fault fault) {
         boolean losesMessages = fault == Fault.FRAMES_ARE_LOST || fault == Fault.ANSWERS_ARE_LOST_BEFORE_AN_EVICTION;
         long least = count;
-        long most = count;
+        long most = count + abandoned;
         for (var calls : writes.entrySet()) {
             long last = count;
             for (CompletableFuture<ProposalResult> write : calls.getValue()) {
@@ -201,6 +217,7 @@ final class OrderedWrites {
             }
         }
         writes.clear();
+        abandoned = 0;
         count = (Long) Objects.requireNonNull(episode.await(episode.host(2).read(GROUP, "count", Episode.TIMEOUT)));
         String range = least + ".." + most;
         episode.require(least <= count && count <= most, () -> count + " commands were applied, not " + range);
