@@ -7,6 +7,7 @@ import io.flotilla.Outcome;
 import io.flotilla.ProblemKind;
 import io.flotilla.StateInfo;
 import io.flotilla.internal.SnapshotCut;
+import io.flotilla.request.Futures;
 import io.flotilla.statemachine.directory.OpenFiles;
 import java.io.Closeable;
 import java.io.IOException;
@@ -221,7 +222,7 @@ final class Exports {
                 return CompletableFuture.completedFuture(new AdminCall.Export(false, 0, 0, replica.status()));
             }
         }
-        return done.completeOnTimeout(RUNNING, timeout.toMillis() / 2, TimeUnit.MILLISECONDS);
+        return Futures.completeOnTimeout(done, RUNNING, timeout.toMillis() / 2);
     }
 
     private Export find(String name) {

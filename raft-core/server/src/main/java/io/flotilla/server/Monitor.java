@@ -2,12 +2,14 @@ package io.flotilla.server;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.micrometer.internal.ProcessMetrics;
+import io.flotilla.request.Futures;
 import io.flotilla.server.HttpEndpoint.Response;
 import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadFactory;
@@ -64,13 +66,15 @@ final class Monitor implements AutoCloseable {
         endpoint.start(
                 factory,
                 path -> pages.containsKey(path)
-                        ? pages.get(path)
-                                .get()
-                                .orTimeout(ANSWER_SECONDS, TimeUnit.SECONDS)
-                                .exceptionally(failure ->
-                                        new Response(UNAVAILABLE, "the server cannot tell; see flotilla status\n"))
-                                .join()
+                        ? await(pages.get(path).get())
                         : new Response("404 Not Found", "the paths are /livez, /readyz and /metrics\n"));
+    }
+
+    private static Response await(CompletableFuture<Response> page) {
+        Response unknown = new Response(UNAVAILABLE, "the server cannot tell; see flotilla status\n");
+        return Futures.completeOnTimeout(page, unknown, TimeUnit.SECONDS.toMillis(ANSWER_SECONDS))
+                .exceptionally(failure -> unknown)
+                .join();
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.flotilla.rocksdb;
 
 import io.flotilla.StateHash;
+import io.flotilla.request.Futures;
 import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.StoppedException;
 import java.io.IOException;
@@ -10,7 +11,6 @@ import java.nio.file.Path;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -129,7 +129,7 @@ final class Database extends OpenDatabase {
     @Override
     void finishWrites() {
         CompletableFuture<Boolean> written = new CompletableFuture<>();
-        CompletableFuture<Void> cancelled = written.completeOnTimeout(false, CLOSE_STALL_MS, TimeUnit.MILLISECONDS)
+        CompletableFuture<Void> cancelled = Futures.completeOnTimeout(written, false, CLOSE_STALL_MS)
                 .thenRun(this::cancel);
         try {
             rows.writeBackForClose();

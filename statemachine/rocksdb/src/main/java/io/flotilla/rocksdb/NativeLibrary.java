@@ -15,10 +15,42 @@ final class NativeLibrary {
     private static final int MIN_MAJOR = 11;
     private static final int MIN_MINOR = 8;
 
+    /** Identifies the class that the library is bound to. All class loaders of a JVM share a system property. */
+    private static final String OWNER_PROPERTY = "io.flotilla.rocksdb.owner";
+
     private NativeLibrary() {}
 
-    /** @throws IllegalStateException if the class path has an older RocksDB */
+    /** @throws IllegalStateException if the class path has an older RocksDB, or another class loader has loaded it */
     static synchronized void load() {
+        boolean first = claim();
+        try {
+            loadOnce();
+        } finally {
+            if (first && RocksDB.rocksdbVersion() == null) {
+                System.clearProperty(OWNER_PROPERTY);
+            }
+        }
+        RocksDB.Version version = RocksDB.rocksdbVersion();
+        requireVersion(version.getMajor(), version.getMinor());
+    }
+
+    /**
+     * Returns whether this is the JVM's first attempt to load the library. All copies of it in a process share their
+     * cached JNI method ids, so a second copy would load, and later call the classes of the first one.
+     */
+    private static boolean claim() {
+        String own = Integer.toHexString(System.identityHashCode(RocksDB.class));
+        Object owner = System.getProperties().putIfAbsent(OWNER_PROPERTY, own);
+        if (owner != null && !owner.equals(own)) {
+            throw new IllegalStateException("another class loader of this JVM, such as that of an earlier deployment,"
+                    + " has loaded RocksDB's native library, which works for only one. Move these jars from the"
+                    + " application to the container's class loader, and restart the JVM:"
+                    + " rocksdbjni-* netty-* lmdbjava-* native-* jnr-* jffi-* asm-*");
+        }
+        return owner == null;
+    }
+
+    private static void loadOnce() {
         // In that variable's directory, the copy has a fixed name, and each start replaces it.
         if (RocksDB.rocksdbVersion() == null && System.getenv("ROCKSDB_SHAREDLIB_DIR") == null) {
             try {
@@ -28,8 +60,6 @@ final class NativeLibrary {
             }
         }
         RocksDB.loadLibrary();
-        RocksDB.Version version = RocksDB.rocksdbVersion();
-        requireVersion(version.getMajor(), version.getMinor());
     }
 
     static void requireVersion(int major, int minor) {

@@ -1,6 +1,7 @@
 package io.flotilla.rocksdb;
 
 import io.flotilla.StateHash;
+import io.flotilla.request.Futures;
 import io.flotilla.statemachine.DamagedStateException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -9,7 +10,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
@@ -386,7 +386,7 @@ abstract class OpenDatabase implements AutoCloseable, Reclaimer.Owner {
 
     /** Starts the time after which {@link #endStall} acts. Thread safe. */
     void onStopping() {
-        var unused = overdue.completeOnTimeout(true, CLOSE_STALL_MS, TimeUnit.MILLISECONDS);
+        var unused = Futures.completeOnTimeout(overdue, true, CLOSE_STALL_MS);
     }
 
     /** Ends a stall that keeps a stopping replica's update or sync from returning, and so from closing. Thread safe. */

@@ -12,6 +12,7 @@ import io.flotilla.cli.Flotilla;
 import io.flotilla.json.JsonCodecs;
 import io.flotilla.logdb.LmdbLogDb;
 import io.flotilla.micrometer.FlotillaMetrics;
+import io.flotilla.request.Futures;
 import io.flotilla.rocksdb.RocksDbStateMachine;
 import io.flotilla.server.ClusterServer;
 import io.flotilla.shards.Shards;
@@ -62,6 +63,11 @@ class CommonPoolTest {
 
         assertThat(module.contain(member)).isTrue();
         assertThat(uses(module).map(JavaCodeUnitAccess::getDescription)).isEmpty();
+        assertThat(module.stream().flatMap(each -> each.getCodeUnitAccessesFromSelf().stream()))
+                .filteredOn(access -> access.getTargetOwner().isAssignableTo(CompletableFuture.class)
+                        && Set.of("orTimeout", "completeOnTimeout").contains(access.getName()))
+                .as("the pool's timer thread would keep the caller's class loader; use Futures.completeOnTimeout")
+                .allMatch(access -> access.getOriginOwner().isEquivalentTo(Futures.class));
     }
 
     @Test
