@@ -34,10 +34,7 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
-    <!-- The library runs on both. The starter, the tutorials and their tests choose the first, which needs no JVM flag. -->
-    <agrona1.version>1.23.1</agrona1.version>
-    <agrona2.version>2.7.2</agrona2.version>
-    <agrona.version>${agrona2.version}</agrona.version>
+    <agrona.version>2.7.2</agrona.version>
     <jctools.version>4.0.7</jctools.version>
     <slf4j.version>2.0.20</slf4j.version>
     <netty.version>4.2.22.Final</netty.version>
@@ -49,13 +46,10 @@
     <jspecify.version>1.0.1</jspecify.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <gson.version>2.15.0</gson.version>
-    <!-- The oldest version that a supported Spring Boot manages, because Gradle would raise an application to a newer one. -->
-    <jackson.version>2.21.4</jackson.version>
-    <!-- The starter is built on the older Spring Boot, and the orders example on the newer one. -->
-    <spring-boot3.version>3.5.16</spring-boot3.version>
+    <jackson.version>2.23.1</jackson.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
     <!-- The Spring Framework of that Spring Boot. -->
-    <spring6.version>6.2.19</spring6.version>
-    <spring-boot4.version>4.2.1</spring-boot4.version>
+    <spring.version>7.1.1</spring.version>
     <picocli.version>4.7.7</picocli.version>
     <micrometer.version>1.18.1</micrometer.version>
     <prometheus.version>1.10.0</prometheus.version>
@@ -75,9 +69,9 @@
     <errorprone.version>2.54.0</errorprone.version>
     <nullaway.version>0.14.4</nullaway.version>
 
-    <!-- The flags of a JVM that runs Flotilla on Agrona 2: kept here once, for Surefire, forks and scripts. Without the last option, the JVM prints
-         warnings about Netty and the binding of LMDB. The property lets the tests and the demos open a log store on macOS. -->
-    <flotilla.jvm.flags>--add-opens java.base/jdk.internal.misc=ALL-UNNAMED --add-opens java.base/java.nio=ALL-UNNAMED --add-opens java.base/sun.nio.ch=ALL-UNNAMED --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dflotilla.development=true</flotilla.jvm.flags>
+    <!-- The JVM flags of Surefire, forks and scripts. The first ends the JVM's warning about native libraries.
+         The property lets the tests and the demos open a log store on macOS. -->
+    <flotilla.jvm.flags>--enable-native-access=ALL-UNNAMED -Dflotilla.development=true</flotilla.jvm.flags>
     <!-- True where the command line names the tests: then the other executions of Surefire, which would run the same ones, do not. -->
     <flotilla.named.tests>false</flotilla.named.tests>
     <!-- Skips the second run of the TLS tests, on the JDK's provider. -->

@@ -1,7 +1,7 @@
 # Sourced by the launch scripts. Needs JDK 25 and Maven; JAVA_HOME selects the JDK.
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 java=${JAVA_HOME:+$JAVA_HOME/bin/}java
-# The JVM flags that Flotilla needs are defined once, in the root pom.
+# The JVM flags are defined once, in the root pom.
 read -r -a flags < <(sed -n 's:.*<flotilla.jvm.flags>\(.*\)</flotilla.jvm.flags>.*:\1:p' "$root/pom.xml")
 
 # Limits inlining, so that a server on few cores is warm sooner. The deployment files have the same flags.

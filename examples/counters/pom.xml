@@ -7,12 +7,6 @@
   <artifactId>flotilla-example-counters</artifactId>
   <name>Flotilla example: counters in bytes</name>
 
-  <properties>
-    <!-- Agrona 1.23, and no JVM flag. -->
-    <agrona.version>${agrona1.version}</agrona.version>
-    <flotilla.jvm.flags/>
-  </properties>
-
   <dependencies>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-rocksdb</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-server</artifactId></dependency>

@@ -7,12 +7,6 @@
   <artifactId>flotilla-example-hello</artifactId>
   <name>Flotilla example: hello</name>
 
-  <properties>
-    <!-- As in the tutorial's POM: Agrona 1.23. These flags only silence the JVM's warnings. -->
-    <agrona.version>${agrona1.version}</agrona.version>
-    <flotilla.jvm.flags>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</flotilla.jvm.flags>
-  </properties>
-
   <dependencies>
     <!-- The tutorial's state on disk. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-rocksdb</artifactId><version>${project.version}</version></dependency>

@@ -8,25 +8,17 @@
   <name>Flotilla example: orders</name>
 
   <properties>
-    <!-- As in an application of the starter: Agrona 1.23, and no JVM flag. -->
-    <agrona.version>${agrona1.version}</agrona.version>
-    <flotilla.jvm.flags/>
     <!-- The version of Spring Boot 4, whose tests do not run on JUnit 5. -->
     <junit.version>6.1.3</junit.version>
   </properties>
 
   <dependencies>
-    <dependency>
-      <groupId>io.flotilla</groupId><artifactId>flotilla-spring-boot-starter</artifactId><version>${project.version}</version>
-      <!-- Only for this repository: the parent of the examples brings in the plain transport, which has the same classes. -->
-      <exclusions><exclusion><groupId>io.flotilla</groupId><artifactId>flotilla-raft-transport-shaded</artifactId></exclusion></exclusions>
-    </dependency>
-    <!-- Spring Boot, its web server, and the endpoints for health and meters. -->
-    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter</artifactId><version>${spring-boot4.version}</version></dependency>
-    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-webmvc</artifactId><version>${spring-boot4.version}</version></dependency>
-    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-actuator</artifactId><version>${spring-boot4.version}</version></dependency>
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-spring-boot-starter</artifactId><version>${project.version}</version></dependency>
+    <!-- Spring Boot's web server, and the endpoints for health and meters. -->
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-webmvc</artifactId><version>${spring-boot.version}</version></dependency>
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-actuator</artifactId><version>${spring-boot.version}</version></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-shards-testkit</artifactId><version>${project.version}</version><scope>test</scope></dependency>
-    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-test</artifactId><version>${spring-boot4.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-test</artifactId><version>${spring-boot.version}</version><scope>test</scope></dependency>
     <!-- Only the demo and the tutorial's test use these two, for the tool and for server processes. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-cli</artifactId></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-infrastructure</artifactId><version>${project.version}</version></dependency>

@@ -17,8 +17,6 @@
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-shards</artifactId><version>${flotilla.version}</version></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-json</artifactId><version>${flotilla.version}</version></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-rocksdb</artifactId><version>${flotilla.version}</version></dependency>
-    <!-- Replaces Agrona 2, which needs a JVM flag. -->
-    <dependency><groupId>org.agrona</groupId><artifactId>agrona</artifactId><version>1.23.1</version></dependency>
     <!-- Any SLF4J 2 backend works. This one logs to standard error. -->
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>2.0.20</version><scope>runtime</scope></dependency>
   </dependencies>

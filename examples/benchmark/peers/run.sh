@@ -28,12 +28,14 @@ build_with_go() {
 }
 
 # Builds the Java drivers, and sets $jvm to their command without a main class.
+# Aeron's buffers and the Netty of the others use the JDK's internals.
 use_drivers() {
   use_example benchmark/peers "the drivers of SOFAJRaft, RheaKV, Ratis and Aeron" benchmark ondisk orders documents
   read -r -a extra <<< "${JOPTS:-}"
   jvm=("$java" "-Xms${HEAP:-6g}" "-Xmx${HEAP:-6g}" $(default_collector Parallel "${JOPTS:-}")
     -XX:+AlwaysPreTouch -XX:+UseTransparentHugePages
-    "${flags[@]}" --add-opens=java.base/java.util.zip=ALL-UNNAMED -Dio.netty.tryReflectionSetAccessible=true
+    "${flags[@]}" --sun-misc-unsafe-memory-access=allow
+    --add-opens=java.base/{jdk.internal.misc,java.nio,sun.nio.ch,java.util.zip}=ALL-UNNAMED -Dio.netty.tryReflectionSetAccessible=true
     "-Dlogback.configurationFile=$peers/logback.xml" "${extra[@]}" -cp "$classpath")
 }
 

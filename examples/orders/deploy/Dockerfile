@@ -15,5 +15,5 @@ USER 10001:10001
 VOLUME /data
 EXPOSE 7001 7100
 # A replaced pod has a new address, but by default the JVM keeps the old one for 30 s, and a failed lookup for 10 s.
-ENTRYPOINT ["java", "--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow", "-Dflotilla.exitOnOutOfMemoryError=true", "-Dsun.net.inetaddr.ttl=2", "-Djava.security.properties=/opt/orders/dns.security", "-cp", "/opt/orders/classes:/opt/orders/dependency/*", "io.flotilla.example.orders.tutorial.Server"]
+ENTRYPOINT ["java", "--enable-native-access=ALL-UNNAMED", "-Dflotilla.exitOnOutOfMemoryError=true", "-Dsun.net.inetaddr.ttl=2", "-Djava.security.properties=/opt/orders/dns.security", "-cp", "/opt/orders/classes:/opt/orders/dependency/*", "io.flotilla.example.orders.tutorial.Server"]
 CMD ["/etc/orders/orders.conf"]

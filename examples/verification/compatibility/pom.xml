@@ -13,14 +13,11 @@
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-rocksdb</artifactId><version>${project.version}</version><scope>test</scope></dependency>
     <dependency>
       <groupId>io.flotilla</groupId><artifactId>flotilla-spring-boot-starter</artifactId><version>${project.version}</version><scope>test</scope>
-      <!-- The plain transport has the same classes, and the signatures need no logging of Spring Boot. -->
-      <exclusions>
-        <exclusion><groupId>io.flotilla</groupId><artifactId>flotilla-raft-transport-shaded</artifactId></exclusion>
-        <exclusion><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-logging</artifactId></exclusion>
-      </exclusions>
+      <!-- The signatures need no logging of Spring Boot. -->
+      <exclusions><exclusion><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-logging</artifactId></exclusion></exclusions>
     </dependency>
     <!-- The signatures of @FlotillaTest name its types. -->
-    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-test</artifactId><version>${spring-boot3.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-test</artifactId><version>${spring-boot.version}</version><scope>test</scope></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-cli</artifactId><scope>test</scope></dependency>
     <dependency>
       <groupId>io.flotilla</groupId><artifactId>flotilla-shards-testkit</artifactId><version>${project.version}</version><scope>test</scope>

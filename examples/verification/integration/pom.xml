@@ -7,12 +7,6 @@
   <artifactId>flotilla-integration</artifactId>
   <name>Flotilla: integration tests</name>
 
-  <properties>
-    <!-- The library's own modules are tested on Agrona 2. These flags only silence the JVM's warnings. -->
-    <agrona.version>${agrona1.version}</agrona.version>
-    <flotilla.jvm.flags>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dflotilla.development=true</flotilla.jvm.flags>
-  </properties>
-
   <!-- Tests only: the library's modules together, on real disks, sockets and threads. -->
   <dependencies>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-shards</artifactId><scope>test</scope></dependency>

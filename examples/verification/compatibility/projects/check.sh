@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds and runs three Maven projects against the installed artifacts, so run "mvn install" first.
 # Each must work, or fail at the start with the lines that its POM needs. It must then work with those lines.
-# It also builds the tutorial's project, and runs spring.sh for each version of Spring Boot, also on the JDK in NEWER_JAVA_HOME.
+# It also runs spring.sh with Maven and Gradle, also on the JDK in NEWER_JAVA_HOME.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 version=$(sed -n 's|^  <version>\(.*\)</version>|\1|p' "$here/../../../../pom.xml")
@@ -37,7 +37,7 @@ run() {
 </project>
 END
   mvn -B -q compile dependency:build-classpath -Dmdep.outputFile=target/path >output 2>&1 || fail "the project does not build"
-  timeout 180 java --add-opens java.base/jdk.internal.misc=ALL-UNNAMED -cp "target/classes:$(cat target/path)" "$1" >output 2>&1
+  timeout 180 java -cp "target/classes:$(cat target/path)" "$1" >output 2>&1
 }
 
 # The POM lines in the first error of the last run.
@@ -57,26 +57,16 @@ if run Server "$listed$(flotilla server)$(flotilla raft-transport-shaded)" "$bom
 advice | grep . || fail "the error has no lines for the POM"
 run Server "$listed$(advice)" "$bom" || fail "these lines do not help"
 
-echo "== the tutorial's POM"
-rm -rf src target
-cp "$here/../../../orders/tutorial-pom.xml" pom.xml
-grep -q "<flotilla.version>$version<" pom.xml || fail "the tutorial's POM does not name version $version"
-(cd "$here/../../../orders" && cp -r --parents src/main/java/io/flotilla/example/orders/{Order.java,Stock.java,tutorial} "$work")
-mvn -B -q compile dependency:copy-dependencies >output 2>&1 || fail "the tutorial's project does not build"
-compgen -G 'target/dependency/agrona-1.*' >/dev/null || fail "the tutorial's project has an Agrona that needs a JVM flag"
-
-passed=4
+passed=3
 tools=(maven)
 if command -v gradle >/dev/null; then tools+=(gradle); else echo "== skipped: the Gradle projects, because Gradle is not installed"; fi
 jdks=("${JAVA_HOME:-}")
 if [ -n "${NEWER_JAVA_HOME:-}" ]; then jdks+=("$NEWER_JAVA_HOME"); else echo "== skipped: a newer JDK, because NEWER_JAVA_HOME is not set"; fi
 for tool in "${tools[@]}"; do
-  for boot in $(sed -n 's|.*<spring-boot[0-9]*\.version>\(.*\)<.*|\1|p' "$here/../../../../pom.xml"); do
-    for jdk in "${jdks[@]}"; do
-      echo "== Spring Boot $boot with $tool, on ${jdk:-the default JDK}"
-      env ${jdk:+"JAVA_HOME=$jdk"} "$here/spring.sh" "$tool" "$boot"
-      passed=$((passed + 1))
-    done
+  for jdk in "${jdks[@]}"; do
+    echo "== Spring Boot with $tool, on ${jdk:-the default JDK}"
+    env ${jdk:+"JAVA_HOME=$jdk"} "$here/spring.sh" "$tool"
+    passed=$((passed + 1))
   done
 done
 

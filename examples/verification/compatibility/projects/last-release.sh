@@ -26,6 +26,10 @@ git -C "$root" ls-files -z -co --exclude-standard -- . ':!examples' ':!raft-core
 git -C "$root" archive "$release" examples raft-core/docs README.md | tar -x
 old=$(git -C "$root" show "$release:pom.xml" | version)
 grep -rlF --include='*.xml' --include='*.md' "$old" examples raft-core/docs | xargs sed -i "s/${old//./\\.}/$(version <pom.xml)/g"
+# The release's examples keep their own versions of the libraries that the root POM no longer names.
+git -C "$root" show "$release:pom.xml" | grep -oE '<[a-z0-9-]+\.version>[^<]*</[^>]*>' | while read -r property; do
+  grep -qF "${property%%>*}>" pom.xml || sed -i "0,/<properties>/s|<properties>|&$property|" pom.xml
+done
 for step in "$here"/upgrade-steps/*.patch; do
   echo "== the upgrade step ${step##*/}"
   patch -p1 --no-backup-if-mismatch <"$step"

@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
 # Builds and tests SpringService.java against the installed artifacts, as a project of its own, and runs its jar as a server
 # and as a client. No JVM gets an access flag.
-# Arguments: maven or gradle, and the version of Spring Boot. JAVA_HOME selects the JDK. Needs curl.
+# Argument: maven or gradle. JAVA_HOME selects the JDK. Needs curl.
 set -euo pipefail
-tool=$1 boot=$2
+tool=$1
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 version=$(sed -n 's|^  <version>\(.*\)</version>|\1|p' "$here/../../../../pom.xml")
+boot=$(sed -n 's|.*<spring-boot.version>\(.*\)<.*|\1|p' "$here/../../../../pom.xml")
 readonly SERVER=26130 CLIENT=26131 RAFT=127.0.0.1:26132
 java=${JAVA_HOME:+$JAVA_HOME/bin/}java
 work=$(mktemp -d)
@@ -18,7 +19,6 @@ fail() {
   exit 1
 }
 
-# The application also has the Netty that Spring Boot manages.
 build_with_maven() {
   cat >pom.xml <<END
 <project xmlns="http://maven.apache.org/POM/4.0.0">
@@ -27,9 +27,8 @@ build_with_maven() {
   <groupId>com.example</groupId><artifactId>service</artifactId><version>1.0</version>
   <dependencies>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-spring-boot-starter</artifactId><version>$version</version></dependency>
-    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-web</artifactId></dependency>
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-webmvc</artifactId></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-actuator</artifactId></dependency>
-    <dependency><groupId>io.netty</groupId><artifactId>netty-handler</artifactId></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-test</artifactId><scope>test</scope></dependency>
   </dependencies>
   <build><plugins>
@@ -50,9 +49,8 @@ application { mainClass = "com.example.SpringService" }
 dependencies {
   implementation platform("org.springframework.boot:spring-boot-dependencies:$boot")
   implementation "io.flotilla:flotilla-spring-boot-starter:$version"
-  implementation "org.springframework.boot:spring-boot-starter-web"
+  implementation "org.springframework.boot:spring-boot-starter-webmvc"
   implementation "org.springframework.boot:spring-boot-starter-actuator"
-  implementation "io.netty:netty-handler"
   testImplementation "org.springframework.boot:spring-boot-starter-test"
   testRuntimeOnly "org.junit.platform:junit-platform-launcher"
 }

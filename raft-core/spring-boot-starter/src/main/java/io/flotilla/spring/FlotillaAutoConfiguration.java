@@ -35,8 +35,7 @@ import org.springframework.core.io.ResourceLoader;
 @AutoConfiguration
 @ConditionalOnMissingBean(Shards.class)
 @Conditional(Switches.OnStarter.class)
-@Import({ServerConfiguration.class, ClientConfiguration.class, EntityClients.class, Boot3Health.class, Boot4Health.class
-})
+@Import({ServerConfiguration.class, ClientConfiguration.class, EntityClients.class, HealthIndicators.class})
 public final class FlotillaAutoConfiguration {
     private FlotillaAutoConfiguration() {}
 

@@ -16,7 +16,7 @@ import org.springframework.core.io.ResourceLoader;
  * indicators, because Actuator refuses a health group that names a missing one.
  */
 @Configuration(proxyBeanMethods = false)
-@Import({EntityClients.class, Boot3Health.class, Boot4Health.class})
+@Import({EntityClients.class, HealthIndicators.class})
 final class InMemoryConfiguration {
     @Bean
     InMemoryShards flotillaInMemoryShards(

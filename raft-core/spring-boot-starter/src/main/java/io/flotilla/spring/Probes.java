@@ -11,7 +11,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * The health of a server or a client, without the types of either version of Actuator. Thread safe.
+ * The health of a server or a client, without the types of Actuator, which is optional. Thread safe.
  *
  * @param health can block for {@link #CLIENT_TIMEOUT}
  * @param live false if only a restart or an operator can help

@@ -2,7 +2,6 @@ package io.flotilla.spring;
 
 import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
 import org.springframework.boot.autoconfigure.condition.SpringBootCondition;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
@@ -24,18 +23,6 @@ final class Switches {
         @Override
         public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
             return outcome(context, PROBLEM_DETAILS, false);
-        }
-    }
-
-    /** Actuator's own condition is in another package in each version of Spring Boot. */
-    static final class OnHealth extends SpringBootCondition {
-        @Override
-        public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
-            Binder binder = Binder.get(context.getEnvironment());
-            boolean isOn = binder.bind("management.health.flotilla.enabled", Boolean.class)
-                    .orElseGet(() -> binder.bind("management.health.defaults.enabled", Boolean.class)
-                            .orElseGet(() -> true));
-            return new ConditionOutcome(isOn, "management.health.flotilla.enabled is " + isOn);
         }
     }
 

@@ -52,8 +52,8 @@ import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.SpringApplication;
-import org.springframework.boot.actuate.health.HealthIndicator;
-import org.springframework.boot.actuate.health.Status;
+import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -65,7 +65,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.event.EventListener;
 import org.springframework.context.support.GenericApplicationContext;
 
-/** The projects in {@code examples/verification/compatibility} test both versions of Spring Boot, with a web server. */
+/** A project in {@code examples/verification/compatibility} tests the starter with a web server. */
 @Tag("long")
 class StarterTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -289,7 +289,7 @@ class StarterTest {
         try (var context =
                 start(beans -> {}, "flotilla.seeds=127.0.0.1:26110", "management.health.flotilla.enabled=false")) {
             assertThat(context.getBeansOfType(Shards.class)).hasSize(1);
-            assertThat(context.getBeansOfType(HealthIndicator.class)).isEmpty();
+            assertThat(context.getBeanNamesForType(HealthIndicator.class)).noneMatch(name -> name.startsWith("flotilla"));
         }
         assertThatThrownBy(() -> start(beans -> {}, "flotilla.enabled=flase"))
                 .rootCause()

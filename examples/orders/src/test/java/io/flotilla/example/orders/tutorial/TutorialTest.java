@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
-import org.agrona.DirectBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,18 +34,6 @@ class TutorialTest {
               javac -proc:none -d target/classes -cp 'target/dependency/*' $(find src -name '*.java')
             }
             """;
-
-    /** The tests of both tutorials run on the Agrona of this class path. */
-    @Test
-    void pomsOfTheTutorialsNameTheTestedAgrona() {
-        String version = DirectBuffer.class.getPackage().getImplementationVersion();
-
-        for (String example : List.of("orders", "hello")) {
-            assertThat(ROOT.resolve("examples/" + example + "/tutorial-pom.xml"))
-                    .content()
-                    .contains("<artifactId>agrona</artifactId><version>" + version + "<");
-        }
-    }
 
     /** Only the ports and Maven differ from the page. A text block lists lines that the commands must print. */
     @Test

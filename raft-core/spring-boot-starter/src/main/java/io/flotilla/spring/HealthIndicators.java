@@ -1,17 +1,17 @@
 package io.flotilla.spring;
 
-import org.springframework.boot.actuate.health.Health;
-import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
+import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 
-/** The health indicators {@code flotilla} and {@code flotillaLiveness}, for the Actuator of Spring Boot 3. */
+/** The health indicators {@code flotilla} and {@code flotillaLiveness}, for an application with Actuator. */
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnClass(HealthIndicator.class)
-@Conditional(Switches.OnHealth.class)
-final class Boot3Health {
+@ConditionalOnEnabledHealthIndicator("flotilla")
+final class HealthIndicators {
     @Bean
     HealthIndicator flotillaHealthIndicator(Probes probes) {
         return () -> {
