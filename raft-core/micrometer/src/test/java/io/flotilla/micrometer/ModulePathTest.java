@@ -21,13 +21,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the manual's recipe for modular applications. It is here because this module sees all the library's jars. */
+/** A module can embed a host and its meters. {@code projects/newcomer.sh} runs the manual's recipe for a service. */
 @Tag("slow")
 class ModulePathTest {
-    private static final String FLAGS =
-            "--add-modules ALL-MODULE-PATH --add-opens java.base/jdk.internal.misc=org.agrona";
+    private static final String FLAGS = "--add-modules ALL-MODULE-PATH";
     private static final String DEPENDENCIES =
-            "(agrona|asm|jffi|jnr|jspecify|lmdbjava|lz4|micrometer|native|netty(?!-pki)|slf4j)-.*";
+            "(agrona|asm|jctools|jffi|jnr|jspecify|lmdbjava|lz4|micrometer|native|netty(?!-pki)|slf4j)-.*";
     private static final String MAIN = """
             package app;
             import io.flotilla.transport.*;
