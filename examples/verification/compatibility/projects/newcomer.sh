@@ -56,4 +56,6 @@ ship 1 jar
 
 block install java 1 >src/main/java/module-info.java
 ship 2 module
+kill $(cat ?.pid)
+wait
 echo "3 passed, 0 failed"

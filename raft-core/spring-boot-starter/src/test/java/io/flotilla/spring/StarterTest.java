@@ -52,9 +52,9 @@ import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.SpringApplication;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.health.contributor.Status;
-import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
@@ -289,7 +289,8 @@ class StarterTest {
         try (var context =
                 start(beans -> {}, "flotilla.seeds=127.0.0.1:26110", "management.health.flotilla.enabled=false")) {
             assertThat(context.getBeansOfType(Shards.class)).hasSize(1);
-            assertThat(context.getBeanNamesForType(HealthIndicator.class)).noneMatch(name -> name.startsWith("flotilla"));
+            assertThat(context.getBeanNamesForType(HealthIndicator.class))
+                    .noneMatch(name -> name.startsWith("flotilla"));
         }
         assertThatThrownBy(() -> start(beans -> {}, "flotilla.enabled=flase"))
                 .rootCause()

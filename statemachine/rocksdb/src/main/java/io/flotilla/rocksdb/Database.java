@@ -129,8 +129,8 @@ final class Database extends OpenDatabase {
     @Override
     void finishWrites() {
         CompletableFuture<Boolean> written = new CompletableFuture<>();
-        CompletableFuture<Void> cancelled = Futures.completeOnTimeout(written, false, CLOSE_STALL_MS)
-                .thenRun(this::cancel);
+        CompletableFuture<Void> cancelled =
+                Futures.completeOnTimeout(written, false, CLOSE_STALL_MS).thenRun(this::cancel);
         try {
             rows.writeBackForClose();
         } finally {

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** On Agrona 1.23, the JVM needs no flag. If it lacks a resource, the error names it. */
+/** The JVM needs no flag. If it lacks a resource, the error names it. */
 @Tag("long")
 class BareJvmTest {
     @TempDir

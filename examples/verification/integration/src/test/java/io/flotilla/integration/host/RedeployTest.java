@@ -59,7 +59,10 @@ class RedeployTest {
     private String run(String sharedJars) throws Exception {
         Path log = directory.resolve("log");
         Process process = ChildJvm.of(Container.class, "-XX:SoftRefLRUPolicyMSPerMB=0")
-                .with(sharedJars, directory.resolve("data"), Ports.nonEphemeral(1).getFirst())
+                .with(
+                        sharedJars,
+                        directory.resolve("data"),
+                        Ports.nonEphemeral(1).getFirst())
                 .logTo(log)
                 .start();
         try {
@@ -75,7 +78,8 @@ class RedeployTest {
         private Container() {}
 
         public static void main(String[] args) throws Exception {
-            Predicate<String> shared = name -> name.matches(args[0].replace("*", ".*").replace(' ', '|'));
+            Predicate<String> shared =
+                    name -> name.matches(args[0].replace("*", ".*").replace(' ', '|'));
             var container = new URLClassLoader(classPath(shared), ClassLoader.getPlatformClassLoader());
             List<WeakReference<ClassLoader>> loaders = new ArrayList<>();
             for (int i = 0; i < 2; i++) {
@@ -128,7 +132,8 @@ class RedeployTest {
                 try (var server = ShardServer.builder(settings, service.build()).start()) {
                     server.ready(Duration.ofMinutes(1)).join();
                     var counters = EntityClient.of(Shards.of(server.host()), Counter.class);
-                    System.out.println("count " + counters.call("a", new Counter.Add()).join());
+                    System.out.println(
+                            "count " + counters.call("a", new Counter.Add()).join());
                 }
             }
         }
