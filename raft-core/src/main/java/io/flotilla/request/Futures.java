@@ -5,7 +5,6 @@ import io.flotilla.Outcome;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -61,20 +60,5 @@ public final class Futures {
     public static CompletableFuture<@Nullable Void> allSettled(Collection<? extends CompletableFuture<?>> futures) {
         return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new))
                 .handle((all, failure) -> null);
-    }
-
-    /**
-     * As {@link CompletableFuture#completeOnTimeout}. The first such call in a JVM starts a thread that never ends. It
-     * must not inherit the context class loader, or an undeployed application would stay in memory.
-     */
-    public static <T> CompletableFuture<T> completeOnTimeout(CompletableFuture<T> future, T value, long timeoutMs) {
-        Thread thread = Thread.currentThread();
-        ClassLoader original = thread.getContextClassLoader();
-        thread.setContextClassLoader(ClassLoader.getSystemClassLoader());
-        try {
-            return future.completeOnTimeout(value, timeoutMs, TimeUnit.MILLISECONDS);
-        } finally {
-            thread.setContextClassLoader(original);
-        }
     }
 }

@@ -7,8 +7,8 @@ import io.flotilla.Outcome;
 import io.flotilla.ProblemKind;
 import io.flotilla.StateInfo;
 import io.flotilla.internal.SnapshotCut;
-import io.flotilla.request.Futures;
 import io.flotilla.statemachine.directory.OpenFiles;
+import io.flotilla.statemachine.managed.Timeouts;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
@@ -222,7 +222,7 @@ final class Exports {
                 return CompletableFuture.completedFuture(new AdminCall.Export(false, 0, 0, replica.status()));
             }
         }
-        return Futures.completeOnTimeout(done, RUNNING, timeout.toMillis() / 2);
+        return Timeouts.completeAfter(done, RUNNING, timeout.toMillis() / 2);
     }
 
     private Export find(String name) {

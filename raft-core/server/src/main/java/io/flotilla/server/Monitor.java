@@ -2,8 +2,8 @@ package io.flotilla.server;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.micrometer.internal.ProcessMetrics;
-import io.flotilla.request.Futures;
 import io.flotilla.server.HttpEndpoint.Response;
+import io.flotilla.statemachine.managed.Timeouts;
 import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
@@ -72,7 +72,7 @@ final class Monitor implements AutoCloseable {
 
     private static Response await(CompletableFuture<Response> page) {
         Response unknown = new Response(UNAVAILABLE, "the server cannot tell; see flotilla status\n");
-        return Futures.completeOnTimeout(page, unknown, TimeUnit.SECONDS.toMillis(ANSWER_SECONDS))
+        return Timeouts.completeAfter(page, unknown, TimeUnit.SECONDS.toMillis(ANSWER_SECONDS))
                 .exceptionally(failure -> unknown)
                 .join();
     }

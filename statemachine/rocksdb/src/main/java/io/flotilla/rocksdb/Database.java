@@ -1,9 +1,9 @@
 package io.flotilla.rocksdb;
 
 import io.flotilla.StateHash;
-import io.flotilla.request.Futures;
 import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.StoppedException;
+import io.flotilla.statemachine.managed.Timeouts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -130,7 +130,7 @@ final class Database extends OpenDatabase {
     void finishWrites() {
         CompletableFuture<Boolean> written = new CompletableFuture<>();
         CompletableFuture<Void> cancelled =
-                Futures.completeOnTimeout(written, false, CLOSE_STALL_MS).thenRun(this::cancel);
+                Timeouts.completeAfter(written, false, CLOSE_STALL_MS).thenRun(this::cancel);
         try {
             rows.writeBackForClose();
         } finally {

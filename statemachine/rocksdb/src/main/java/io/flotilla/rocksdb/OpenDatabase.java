@@ -1,8 +1,8 @@
 package io.flotilla.rocksdb;
 
 import io.flotilla.StateHash;
-import io.flotilla.request.Futures;
 import io.flotilla.statemachine.DamagedStateException;
+import io.flotilla.statemachine.managed.Timeouts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -386,7 +386,7 @@ abstract class OpenDatabase implements AutoCloseable, Reclaimer.Owner {
 
     /** Starts the time after which {@link #endStall} acts. Thread safe. */
     void onStopping() {
-        var unused = Futures.completeOnTimeout(overdue, true, CLOSE_STALL_MS);
+        var unused = Timeouts.completeAfter(overdue, true, CLOSE_STALL_MS);
     }
 
     /** Ends a stall that keeps a stopping replica's update or sync from returning, and so from closing. Thread safe. */

@@ -12,13 +12,13 @@ import io.flotilla.cli.Flotilla;
 import io.flotilla.json.JsonCodecs;
 import io.flotilla.logdb.LmdbLogDb;
 import io.flotilla.micrometer.FlotillaMetrics;
-import io.flotilla.request.Futures;
 import io.flotilla.rocksdb.RocksDbStateMachine;
 import io.flotilla.server.ClusterServer;
 import io.flotilla.shards.Shards;
 import io.flotilla.shards.testkit.LocalCluster;
 import io.flotilla.spring.FlotillaCustomizer;
 import io.flotilla.statemachine.StateMachine;
+import io.flotilla.statemachine.managed.Timeouts;
 import io.flotilla.transport.NettyTransport;
 import java.util.List;
 import java.util.Set;
@@ -66,8 +66,8 @@ class CommonPoolTest {
         assertThat(module.stream().flatMap(each -> each.getCodeUnitAccessesFromSelf().stream()))
                 .filteredOn(access -> access.getTargetOwner().isAssignableTo(CompletableFuture.class)
                         && Set.of("orTimeout", "completeOnTimeout").contains(access.getName()))
-                .as("the pool's timer thread would keep the caller's class loader; use Futures.completeOnTimeout")
-                .allMatch(access -> access.getOriginOwner().isEquivalentTo(Futures.class));
+                .as("the pool's timer thread would keep the caller's class loader; use Timeouts.completeAfter")
+                .allMatch(access -> access.getOriginOwner().isEquivalentTo(Timeouts.class));
     }
 
     @Test
