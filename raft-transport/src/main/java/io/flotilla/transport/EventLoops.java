@@ -1,5 +1,6 @@
 package io.flotilla.transport;
 
+import io.flotilla.transport.internal.NettyStatics;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
@@ -35,7 +36,7 @@ final class EventLoops {
 
     EventLoops(String hostId, int threads) {
         this.hostId = hostId;
-        isNative = Epoll.isAvailable();
+        isNative = NettyStatics.call(Epoll::isAvailable);
         IoHandlerFactory factory = isNative ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
         group = new MultiThreadIoEventLoopGroup(
                 threads,

@@ -1,5 +1,6 @@
 package io.flotilla.transport;
 
+import io.flotilla.transport.internal.NettyStatics;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.ssl.OpenSsl;
@@ -36,7 +37,7 @@ final class TlsProvider {
 
     /** @param authorities the CAs that may have signed the certificates of peers */
     static TlsEndpoints choose(Builder builder, X509Certificate[] authorities) throws SSLException {
-        if (!OpenSsl.isAvailable() || !NATIVE_NAME.equals(OpenSsl.versionString())) {
+        if (!NettyStatics.call(OpenSsl::isAvailable) || !NATIVE_NAME.equals(OpenSsl.versionString())) {
             return withJdk(builder, "netty-tcnative-boringssl-static is absent or turned off");
         }
         if (!Arrays.stream(authorities)

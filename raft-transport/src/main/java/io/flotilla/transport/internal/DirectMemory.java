@@ -20,7 +20,7 @@ public final class DirectMemory {
     private static final long LEAST_CLIENT_BYTES = 3L << 20;
 
     /** The budget that all hosts and servers of this process share, because the JVM's limit is process-wide. */
-    private static final DirectMemory OF_JVM = new DirectMemory(PlatformDependent.maxDirectMemory());
+    private static final DirectMemory OF_JVM = new DirectMemory(NettyStatics.call(PlatformDependent::maxDirectMemory));
 
     private final long jvmBytes;
     private final long limitBytes;
