@@ -13,6 +13,8 @@
     <flotilla.module>io.flotilla.example.benchmark.peers</flotilla.module>
     <!-- The version that SOFAJRaft needs. Flotilla itself does not run here. -->
     <netty.version>4.1.118.Final</netty.version>
+    <!-- Its 1.4.1 does not resolve. -->
+    <rheakv.version>1.3.15.bugfix</rheakv.version>
     <ratis.version>3.3.1</ratis.version>
   </properties>
 
@@ -26,8 +28,7 @@
       </exclusions>
     </dependency>
     <dependency><groupId>com.alipay.sofa</groupId><artifactId>jraft-core</artifactId><version>1.4.1</version></dependency>
-    <!-- Its 1.4.1 does not resolve. -->
-    <dependency><groupId>com.alipay.sofa</groupId><artifactId>jraft-rheakv-core</artifactId><version>1.3.15.bugfix</version></dependency>
+    <dependency><groupId>com.alipay.sofa</groupId><artifactId>jraft-rheakv-core</artifactId><version>${rheakv.version}</version></dependency>
     <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-server</artifactId><version>${ratis.version}</version></dependency>
     <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-netty</artifactId><version>${ratis.version}</version></dependency>
     <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-grpc</artifactId><version>${ratis.version}</version></dependency>
@@ -50,6 +51,19 @@
             <configuration>
               <includeScope>runtime</includeScope>
               <outputDirectory>${project.build.directory}/lib</outputDirectory>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- RheaKV runs only on the SOFAJRaft of its own release. -->
+            <id>rheakv</id>
+            <phase>package</phase>
+            <goals><goal>copy</goal></goals>
+            <configuration>
+              <artifactItems>
+                <artifactItem><groupId>com.alipay.sofa</groupId><artifactId>jraft-core</artifactId><version>${rheakv.version}</version></artifactItem>
+                <artifactItem><groupId>commons-lang</groupId><artifactId>commons-lang</artifactId><version>2.6</version></artifactItem>
+              </artifactItems>
+              <outputDirectory>${project.build.directory}/lib/rheakv</outputDirectory>
             </configuration>
           </execution>
         </executions>

@@ -50,7 +50,7 @@ case ${1:-} in
     [ "${2:-}" != build ] || exit 0
     # Its serializer sets the fields of the JDK's classes.
     exec "${jvm[@]}" --add-opens=java.base/java.lang=ALL-UNNAMED --add-opens=java.base/java.util=ALL-UNNAMED \
-      "-Duser.home=$peers/target" io.flotilla.example.benchmark.RheaStore "${@:2}" ;;
+      -cp "$module/target/lib/rheakv/*:$classpath" "-Duser.home=$peers/target" io.flotilla.example.benchmark.RheaStore "${@:2}" ;;
   jraft-host)
     use_drivers
     [ "${2:-}" != build ] || exit 0
