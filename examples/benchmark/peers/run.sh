@@ -28,12 +28,14 @@ build_with_go() {
 }
 
 # Builds the Java drivers, and sets $jvm to their command without a main class.
+# Aeron's buffers and the Netty of the others use the JDK's internals.
 use_drivers() {
   use_example benchmark/peers "the drivers of SOFAJRaft, RheaKV, Ratis and Aeron" benchmark ondisk orders documents
   read -r -a extra <<< "${JOPTS:-}"
   jvm=("$java" "-Xms${HEAP:-6g}" "-Xmx${HEAP:-6g}" $(default_collector Parallel "${JOPTS:-}")
     -XX:+AlwaysPreTouch -XX:+UseTransparentHugePages
-    "${flags[@]}" --add-opens=java.base/java.util.zip=ALL-UNNAMED -Dio.netty.tryReflectionSetAccessible=true
+    "${flags[@]}" --sun-misc-unsafe-memory-access=allow
+    --add-opens=java.base/{jdk.internal.misc,java.nio,sun.nio.ch,java.util.zip}=ALL-UNNAMED -Dio.netty.tryReflectionSetAccessible=true
     "-Dlogback.configurationFile=$peers/logback.xml" "${extra[@]}" -cp "$classpath")
 }
 
@@ -48,7 +50,7 @@ case ${1:-} in
     [ "${2:-}" != build ] || exit 0
     # Its serializer sets the fields of the JDK's classes.
     exec "${jvm[@]}" --add-opens=java.base/java.lang=ALL-UNNAMED --add-opens=java.base/java.util=ALL-UNNAMED \
-      "-Duser.home=$peers/target" io.flotilla.example.benchmark.RheaStore "${@:2}" ;;
+      -cp "$module/target/lib/rheakv/*:$classpath" "-Duser.home=$peers/target" io.flotilla.example.benchmark.RheaStore "${@:2}" ;;
   jraft-host)
     use_drivers
     [ "${2:-}" != build ] || exit 0

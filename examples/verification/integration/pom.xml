@@ -7,16 +7,11 @@
   <artifactId>flotilla-integration</artifactId>
   <name>Flotilla: integration tests</name>
 
-  <properties>
-    <!-- The library's own modules are tested on Agrona 2. These flags only silence the JVM's warnings. -->
-    <agrona.version>${agrona1.version}</agrona.version>
-    <flotilla.jvm.flags>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dflotilla.development=true</flotilla.jvm.flags>
-  </properties>
-
   <!-- Tests only: the library's modules together, on real disks, sockets and threads. -->
   <dependencies>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-shards</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-server</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-json</artifactId><version>${project.version}</version><scope>test</scope></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-rocksdb</artifactId><version>${project.version}</version><scope>test</scope></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-statemachine</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <!-- Free ports and child JVMs. -->

@@ -3,6 +3,7 @@ package io.flotilla.rocksdb;
 import io.flotilla.StateHash;
 import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.StoppedException;
+import io.flotilla.statemachine.managed.Timeouts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -10,7 +11,6 @@ import java.nio.file.Path;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -129,8 +129,8 @@ final class Database extends OpenDatabase {
     @Override
     void finishWrites() {
         CompletableFuture<Boolean> written = new CompletableFuture<>();
-        CompletableFuture<Void> cancelled = written.completeOnTimeout(false, CLOSE_STALL_MS, TimeUnit.MILLISECONDS)
-                .thenRun(this::cancel);
+        CompletableFuture<Void> cancelled =
+                Timeouts.completeAfter(written, false, CLOSE_STALL_MS).thenRun(this::cancel);
         try {
             rows.writeBackForClose();
         } finally {

@@ -18,6 +18,7 @@ import io.flotilla.shards.Shards;
 import io.flotilla.shards.testkit.LocalCluster;
 import io.flotilla.spring.FlotillaCustomizer;
 import io.flotilla.statemachine.StateMachine;
+import io.flotilla.statemachine.managed.Timeouts;
 import io.flotilla.transport.NettyTransport;
 import java.util.List;
 import java.util.Set;
@@ -62,6 +63,11 @@ class CommonPoolTest {
 
         assertThat(module.contain(member)).isTrue();
         assertThat(uses(module).map(JavaCodeUnitAccess::getDescription)).isEmpty();
+        assertThat(module.stream().flatMap(each -> each.getCodeUnitAccessesFromSelf().stream()))
+                .filteredOn(access -> access.getTargetOwner().isAssignableTo(CompletableFuture.class)
+                        && Set.of("orTimeout", "completeOnTimeout").contains(access.getName()))
+                .as("the pool's timer thread would keep the caller's class loader; use Timeouts.completeAfter")
+                .allMatch(access -> access.getOriginOwner().isEquivalentTo(Timeouts.class));
     }
 
     @Test
