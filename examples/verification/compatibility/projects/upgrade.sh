@@ -24,13 +24,17 @@ mkdir "$work"
 cd "$work"
 "${java}c" -d classes -cp "$old/*" "$here/Upgrade.java"
 
-jvm=("$java" "${flags[@]}" -Xmx256m -XX:TieredStopAtLevel=1 "-Djava.io.tmpdir=$sources")
+# Each release runs with the JVM flags of its own POM.
+git -C "$root" show "$1:pom.xml" | sed -n 's:.*<flotilla.jvm.flags>\(.*\)</flotilla.jvm.flags>.*:\1:p' >"$old/jvm.options"
+echo "${flags[*]}" >"$work/jvm.options"
+options() { if [ "$1" = "$old" ]; then echo "@$old/jvm.options"; else echo "@$work/jvm.options"; fi; }
+jvm=("$java" -Xmx256m -XX:TieredStopAtLevel=1 "-Djava.io.tmpdir=$sources")
 declare -A pids addresses=([a]=127.0.0.1:$port [b]=127.0.0.1:$((port + 1)) [c]=127.0.0.1:$((port + 2)))
 export FLOTILLA_SEEDS=${addresses[a]},${addresses[b]},${addresses[c]}
 
 flotilla() {
   echo "== flotilla $*"
-  timeout 300 "${jvm[@]}" -cp "$tool/*" io.flotilla.cli.Flotilla "$@"
+  timeout 300 "${jvm[@]}" "$(options "$tool")" -cp "$tool/*" io.flotilla.cli.Flotilla "$@"
 }
 
 configure() {
@@ -44,7 +48,7 @@ configure() {
 
 # Arguments: the server, and the directory of its jars.
 start() {
-  "${jvm[@]}" -cp "classes:$2/*" Upgrade "${mode:-serve}" "$1.conf" >>"$1.log" 2>&1 &
+  "${jvm[@]}" "$(options "$2")" -cp "classes:$2/*" Upgrade "${mode:-serve}" "$1.conf" >>"$1.log" 2>&1 &
   pids[$1]=$!
 }
 
@@ -62,7 +66,7 @@ deploy() {
 }
 
 audit() {
-  "${jvm[@]}" -cp "classes:$new/*" Upgrade audit | grep -v ' DEBUG '
+  "${jvm[@]}" "$(options "$new")" -cp "classes:$new/*" Upgrade audit | grep -v ' DEBUG '
   flotilla check
 }
 
@@ -70,7 +74,7 @@ tool=$old
 configure upgraded
 for id in a b c; do start $id "$old"; done
 flotilla status --wait
-"${jvm[@]}" -cp "classes:$old/*" Upgrade load >load.log 2>&1 &
+"${jvm[@]}" "$(options "$old")" -cp "classes:$old/*" Upgrade load >load.log 2>&1 &
 load=$!
 deploy a "$new"
 deploy b "$new"
