@@ -185,7 +185,7 @@ public final class ByteView extends DerivedReads {
 
     @Override
     public void getBytes(int index, ByteBuffer to, int offset, int length) {
-        new ByteView(to).putBytes(offset, this, index, length);
+        new ByteView(to).putBytes(/* index= */ offset, this, /* offset= */ index, length);
     }
 
     @Override
