@@ -235,6 +235,7 @@ public final class GroupClient<C, Q, R> {
                 target.completeExceptionally(e);
             }
         });
+        var unusedToo = target.whenComplete((value, failure) -> source.cancel(false)); // also after an orTimeout
         return target;
     }
 

@@ -13,6 +13,8 @@ public class CancellingFuture<T extends @Nullable Object> extends CallerFuture<T
     /** Null once this future is complete, because a step retains its payload. */
     private volatile @Nullable Future<?> step;
 
+    private volatile boolean isCancelling;
+
     /** As {@code call.thenApply(function)}, but cancelling the result cancels the call. */
     public static <A extends @Nullable Object, B extends @Nullable Object> CompletableFuture<B> map(
             CompletableFuture<A> call, Function<A, B> function) {
@@ -41,40 +43,41 @@ public class CancellingFuture<T extends @Nullable Object> extends CallerFuture<T
      */
     public final void setStep(Future<?> call) {
         step = call;
-        if (isCancelled()) {
+        if (isCancelling) {
             call.cancel(false);
         }
     }
 
+    /** Cancels the step first, because the caller's callbacks run in here, and may block. */
     @Override
     public final boolean cancel(boolean mayInterruptIfRunning) {
-        boolean cancelled = super.cancel(mayInterruptIfRunning);
-        Future<?> current = step;
-        if (cancelled && current != null) {
+        if (!isDone()) {
+            isCancelling = true;
+            Future<?> current = step;
             step = null;
-            current.cancel(false);
+            if (current != null) {
+                current.cancel(false);
+            }
         }
-        return cancelled;
+        return super.cancel(mayInterruptIfRunning);
     }
 
     @Override
     public final boolean complete(@Nullable T value) {
-        boolean first = super.complete(value);
-        releaseStep(first);
-        return first;
+        if (isCancelling) {
+            return false;
+        }
+        step = null;
+        return super.complete(value);
     }
 
+    /** Ignores the failure of a step that is being cancelled. */
     @Override
     public final boolean completeExceptionally(Throwable cause) {
-        boolean first = super.completeExceptionally(cause);
-        releaseStep(first);
-        return first;
-    }
-
-    /** A completion that has lost against a cancellation must leave the step to that. */
-    private void releaseStep(boolean hasCompleted) {
-        if (hasCompleted) {
-            step = null;
+        if (isCancelling) {
+            return false;
         }
+        step = null;
+        return super.completeExceptionally(cause);
     }
 }

@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.BitSet;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.TreeSet;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -34,7 +35,7 @@ class SessionTableProperties {
         }
     }
 
-    private static void propose(SessionTable table, TreeSet<Long> ran, long first, int count) {
+    private static void propose(SessionTable table, NavigableSet<Long> ran, long first, int count) {
         for (long sequence = first; sequence < first + count; sequence++) {
             Verdict expected = sequence <= ran.last() - SESSION_WINDOW
                     ? Verdict.EXPIRED

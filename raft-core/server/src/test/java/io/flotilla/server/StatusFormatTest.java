@@ -8,13 +8,12 @@ import org.junit.jupiter.api.Test;
 
 /** A status can come from a server of another release. */
 class StatusFormatTest {
-    private static final String REPORT = """
-        {"ready":true,"release":"any","problems":["one","two"],"warnings":["two"],"pendingWork":[]%s}""";
-
     @Test
     void kindOfALaterReleaseIsUnknownAndKeepsItsFields() {
-        ClusterStatus.Report report = Json.decode(REPORT.formatted("""
-        ,"problemValues":[{"kind":"NEW_KIND","group":7,"host":"b","text":"one"},{"kind":"STUCK","text":"two"}]"""), ClusterStatus.Report.class);
+        String json = """
+            {"ready":true,"release":"any","problems":["one","two"],"warnings":["two"],"pendingWork":[],
+            "problemValues":[{"kind":"NEW_KIND","group":7,"host":"b","text":"one"},{"kind":"STUCK","text":"two"}]}""";
+        ClusterStatus.Report report = Json.decode(json, ClusterStatus.Report.class);
 
         assertThat(report.problemValues())
                 .containsExactly(

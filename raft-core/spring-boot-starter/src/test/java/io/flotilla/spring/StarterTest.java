@@ -37,6 +37,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -498,8 +499,8 @@ class StarterTest {
     }
 
     private static Status status(ApplicationContext context, String indicator) {
-        return context.getBean(indicator + "HealthIndicator", HealthIndicator.class)
-                .health()
+        return Objects.requireNonNull(context.getBean(indicator + "HealthIndicator", HealthIndicator.class)
+                        .health())
                 .getStatus();
     }
 

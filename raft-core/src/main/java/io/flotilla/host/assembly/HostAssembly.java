@@ -232,6 +232,7 @@ public final class HostAssembly {
                 engine.workers(),
                 replicas,
                 requests,
+                engine.memory().outgoingResults(),
                 calls,
                 hostCalls,
                 subscriptions,

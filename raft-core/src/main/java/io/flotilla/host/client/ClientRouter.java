@@ -129,7 +129,7 @@ final class ClientRouter implements ServerConnection.Events {
                 routes.forgetLeader(route, call);
             } else if (route != null && RetryRules.isTransientAfterUnknown(failure)) {
                 // The leader may only be overloaded, but a server that no longer leads can give the same answer.
-                routes.refresh(route);
+                routes.refreshFor(route, call);
             }
             calls.fail(call, ClientErrors.forCaller(call, failure));
         } else {
@@ -199,7 +199,7 @@ final class ClientRouter implements ServerConnection.Events {
             routes.retry(route, call, cause);
         } else {
             if (route != null && call.request instanceof SessionAttempt) {
-                routes.refresh(route); // the repetition needs the next leader
+                routes.refreshFor(route, call); // the repetition needs the next leader
             }
             calls.fail(call, cause);
         }
@@ -233,7 +233,7 @@ final class ClientRouter implements ServerConnection.Events {
     private void onExpired(RemoteCall call) {
         Route route = call.route;
         if (route != null && call.sent) {
-            routes.refresh(route);
+            routes.refreshFor(route, call);
         }
         calls.fail(call, ClientErrors.timeout(call, pool.isConnected() ? outage : pool.describeOutage()));
     }
@@ -376,7 +376,7 @@ final class ClientRouter implements ServerConnection.Events {
             if (!route.lastLeader.equals(late.leader)) {
                 moved.add(route);
             } else if (++late.latePeriods % PERIODS_PER_COMMAND_LOOKUP == 0) {
-                routes.refresh(route);
+                routes.refreshFor(route, late);
             }
         }
         for (RemoteCall call : moved.isEmpty() ? List.<RemoteCall>of() : connection.calls()) {

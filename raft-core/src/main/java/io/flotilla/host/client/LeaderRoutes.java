@@ -109,6 +109,13 @@ final class LeaderRoutes {
         }
     }
 
+    /** As {@link #refresh}, except for a call that closes a session, because a lookup wakes the group. */
+    void refreshFor(Route route, RemoteCall call) {
+        if (!call.isClosingByCaller()) {
+            refresh(route);
+        }
+    }
+
     /** Looks up the leader. Meanwhile, calls still go to the known one. */
     void refresh(Route route) {
         long nowNs = client.nowNs();
@@ -267,7 +274,7 @@ final class LeaderRoutes {
         server.add(call);
         // A lookup wakes the group, which a subscription must not do.
         if (!call.leaderOnly && nowNs - route.foundNs > RELAY_NS && call.kind != RemoteCall.Kind.LONG_POLL) {
-            refresh(route);
+            refreshFor(route, call);
         }
     }
 

@@ -5,7 +5,9 @@ import io.flotilla.codec.ClientProtocol;
 import io.flotilla.codec.FrameWriter;
 import io.flotilla.codec.HostResponse;
 import io.flotilla.codec.Piece;
+import io.flotilla.config.Limits;
 import io.flotilla.engine.routing.ForwardedFailure;
+import io.flotilla.request.ResultBudget;
 import java.util.ArrayDeque;
 import java.util.Objects;
 import java.util.Queue;
@@ -20,11 +22,18 @@ final class ClientResponses {
 
     private static final int OVERHEAD_BYTES = 96;
 
+    /** All clients count as one peer of the {@link ResultBudget}. No host has this id. */
+    private static final String CLIENTS = "";
+
+    /** @param isInBudget whether it counts against the host's budget for results, and not against the connection */
+    private record Large(HostResponse.ProposeOk ok, boolean isInBudget) {}
+
     private final GatewayMemory.Account memory;
+    private final ResultBudget budget;
     private final Runnable onOverflow;
     // All of these are guarded by this.
     private final Queue<HostResponse> small = new ArrayDeque<>(2);
-    private final Queue<HostResponse.ProposeOk> large = new ArrayDeque<>(0);
+    private final Queue<Large> large = new ArrayDeque<>(0);
     /** The bytes of the first large result that were written. */
     private int offset;
 
@@ -32,7 +41,8 @@ final class ClientResponses {
     private boolean closed;
 
     /** @param onOverflow closes the connection, because a response that cannot be refused does not fit */
-    ClientResponses(GatewayMemory.Account memory, Runnable onOverflow) {
+    ClientResponses(GatewayMemory.Account memory, ResultBudget budget, Runnable onOverflow) {
+        this.budget = budget;
         this.memory = memory;
         this.onOverflow = onOverflow;
     }
@@ -46,6 +56,9 @@ final class ClientResponses {
         int length = resultBytes(ok);
         if (length <= SMALL_RESULT_BYTES) {
             addUnconditionally(ok);
+        } else if (mayHaveEffect && length > Limits.MAX_FRAME_BYTES && budget.tryReserve(CLIENTS, weight(ok))) {
+            // It cannot be computed again, and must not use up the memory of the connection's other calls.
+            enqueue(new Large(ok, true));
         } else if (memory.tryAcquire(weight(ok))) {
             enqueue(ok);
         } else if (mayHaveEffect) {
@@ -82,12 +95,14 @@ final class ClientResponses {
             written += weight(next);
         }
         smallBytes -= written;
-        HostResponse.ProposeOk ok = large.peek();
-        if (ok != null) {
+        if (!large.isEmpty()) {
+            HostResponse.ProposeOk ok = large.element().ok;
             Piece piece = Piece.of(Objects.requireNonNull(ok.data()), offset, ClientProtocol.PIECE_BYTES);
             frame.add(new HostResponse.ResultPiece(ok.requestId(), ok.index(), ok.term(), ok.value(), piece));
             offset = piece.isLast() ? 0 : offset + piece.bytes().length;
-            written += piece.isLast() ? weight(large.remove()) : 0;
+            if (piece.isLast()) {
+                release(large.remove());
+            }
         }
         memory.release(written);
     }
@@ -96,7 +111,7 @@ final class ClientResponses {
     synchronized void close() {
         closed = true;
         memory.release(smallBytes);
-        large.forEach(response -> memory.release(weight(response)));
+        large.forEach(this::release);
         smallBytes = 0;
         small.clear();
         large.clear();
@@ -114,10 +129,26 @@ final class ClientResponses {
         if (closed) {
             memory.release(weight(response));
         } else if (response instanceof HostResponse.ProposeOk ok && resultBytes(ok) > ClientProtocol.PIECE_BYTES) {
-            large.add(ok);
+            large.add(new Large(ok, false));
         } else {
             small.add(response);
             smallBytes += weight(response);
+        }
+    }
+
+    private synchronized void enqueue(Large result) {
+        if (closed) {
+            release(result);
+        } else {
+            large.add(result);
+        }
+    }
+
+    private void release(Large result) {
+        if (result.isInBudget) {
+            budget.release(CLIENTS, weight(result.ok));
+        } else {
+            memory.release(weight(result.ok));
         }
     }
 

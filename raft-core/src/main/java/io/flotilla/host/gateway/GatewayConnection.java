@@ -150,7 +150,8 @@ final class GatewayConnection implements ClientChannel.Listener {
         this.channel = channel;
         this.certifiedName = certifiedName;
         this.memory = gateway.memory.new Account();
-        this.responses = new ClientResponses(memory, () -> close("it does not read its responses"));
+        this.responses =
+                new ClientResponses(memory, gateway.host.largeResults(), () -> close("it does not read its responses"));
     }
 
     @Override

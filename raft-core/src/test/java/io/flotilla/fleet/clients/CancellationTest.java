@@ -15,6 +15,7 @@ import io.flotilla.fleet.Fleet;
 import java.io.DataInput;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -62,6 +63,32 @@ class CancellationTest {
     }
 
     @Test
+    void commandIsWithdrawnBeforeItsCallbacksRun() {
+        GroupCaller caller = caller("h2");
+        SessionCommand prepared = openSessions(caller);
+
+        for (int form = 0; form < 5; form++) {
+            List<CompletableFuture<?>> calls = proposeInEachForm(caller, prepared);
+            CompletableFuture<?> slow = calls.get(form);
+            var _ = slow.whenComplete((_, _) -> fleet.stage.runFor(1_000));
+            calls.stream().filter(call -> !call.equals(slow)).forEach(call -> call.cancel(false));
+            assertThat(slow.cancel(false)).isTrue();
+        }
+
+        assertNothingFollows(caller, 2);
+    }
+
+    @Test
+    void typedCommandThatItsCallerEndsIsWithdrawn() {
+        GroupCaller caller = caller("h2");
+        openSessions(caller);
+
+        typed(caller).propose(5L, LONG).completeExceptionally(new TimeoutException());
+
+        assertNothingFollows(caller, 2);
+    }
+
+    @Test
     void largeCommandThatWaitsForTheLinkIsWithdrawn() {
         fleet.stage.world().network().setBandwidth(2, 8_000);
         CompletableFuture<ProposalResult> first = fleet.host(2).propose(1, new byte[2 << 20], LONG, Routing.FORWARD);
@@ -99,13 +126,16 @@ class CancellationTest {
     }
 
     private static List<CompletableFuture<?>> proposeInEachForm(GroupCaller caller, SessionCommand prepared) {
-        var typed = GroupClient.of(caller, 1, new GroupCodec<>(NUMBER, NUMBER, NUMBER));
         return List.of(
                 caller.propose(1, COMMAND, LONG),
                 caller.propose(1, COMMAND, LONG, Routing.FORWARD),
                 caller.propose(prepared, LONG),
                 caller.sessions().propose(1, COMMAND, LONG),
-                typed.propose(5L, LONG));
+                typed(caller).propose(5L, LONG));
+    }
+
+    private static GroupClient<Long, Long, Long> typed(GroupCaller caller) {
+        return GroupClient.of(caller, 1, new GroupCodec<>(NUMBER, NUMBER, NUMBER));
     }
 
     private void assertNothingFollows(GroupCaller caller, long count) {

@@ -9,6 +9,7 @@ import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.SessionCount;
+import io.flotilla.sim.ClientProcess;
 import io.flotilla.sim.Stage;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -121,11 +122,16 @@ class SessionExpiryTest {
         assertThat(fleet.host(3).info().counters()).containsEntry("sessions", 1L);
     }
 
-    @Test
-    void clientThatKnowsNoLeaderWakesNoGroupWhenItCloses() {
-        ClusterClient client = service.start("h1:1").client();
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void clientThatCannotReachTheLeaderWakesNoGroupWhenItCloses(boolean isRelayed) {
+        ClientProcess process = service.start("h3:1");
+        process.network().setCut("h1", isRelayed);
+        ClusterClient client = process.client();
         fleet.await(client.propose(1, COMMAND, TIMEOUT));
-        fleet.await(fleet.host(1).transferLeadership(1, 2, TIMEOUT));
+        if (!isRelayed) {
+            fleet.await(fleet.host(1).transferLeadership(1, 2, TIMEOUT));
+        }
         stage.runFor(MINUTE_MS);
 
         client.close();
@@ -134,6 +140,20 @@ class SessionExpiryTest {
         for (int host = 1; host <= 3; host++) {
             assertThat(fleet.host(host).info().counters()).containsEntry("replicas_asleep", 1L);
         }
+    }
+
+    @Test
+    void sessionExpiresAtTheFirstWriteOfARareWriterAfterItsPeriod() {
+        write(2);
+        stage.runFor(MINUTE_MS);
+        stage.sleep(27 * MINUTE_MS);
+        write(1);
+        assertThat(sessions()).isEqualTo(2);
+
+        stage.sleep(27 * MINUTE_MS);
+        write(1);
+
+        assertThat(sessions()).isEqualTo(1);
     }
 
     @Test

@@ -168,6 +168,27 @@ class LargeRequestsTest {
     }
 
     @Test
+    void largeResultsOfAClientDisplaceNeitherEachOtherNorItsOtherCalls() {
+        Fleet fleet = start(Limits.MAX_PAYLOAD_BYTES, 16 * MIB);
+        ClientProcess process = fleet.stage.startClient("h5", List.of("h1:1"), config -> {});
+        GroupCaller client = process.client();
+        fleet.await(client.propose(1, Fleet.COMMAND, LONG));
+        process.network().setReading(false);
+        resultBytes = 5 * MIB;
+        var large = List.of(client.propose(1, Fleet.COMMAND, LONG), client.propose(1, Fleet.COMMAND, LONG));
+        fleet.stage.runFor(100);
+        resultBytes = 0;
+        var small = client.propose(1, Fleet.COMMAND, LONG);
+        fleet.stage.runFor(100);
+        assertThat(large).noneMatch(CompletableFuture::isDone);
+
+        process.network().setReading(true);
+
+        assertThat(fleet.await(small).value()).isEqualTo(4);
+        large.forEach(call -> assertThat(fleet.await(call).data()).hasSize(5 * MIB));
+    }
+
+    @Test
     void committedPartsCountAsProgress() {
         Fleet fleet = start(4 * MIB, 8 * MIB);
         setBandwidth(fleet, 8_000);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.buffer.ByteView;
 import io.flotilla.example.infrastructure.ChildJvm;
+import java.io.StringWriter;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.nio.ByteBuffer;
@@ -72,7 +73,7 @@ class AgronaBuffersTest {
         Random random = new Random(seed);
         byte[] bytes = new byte[BYTES / 2];
         ByteBuffer target = ByteBuffer.wrap(bytes).position(1);
-        StringBuilder text = new StringBuilder();
+        StringWriter text = new StringWriter();
         List<Object> arguments = new ArrayList<>();
         for (Class<?> type : read.getParameterTypes()) {
             if (type == int.class) {
