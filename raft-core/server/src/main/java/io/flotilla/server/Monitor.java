@@ -4,6 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.micrometer.internal.ProcessMetrics;
 import io.flotilla.server.HttpEndpoint.Response;
 import io.flotilla.statemachine.managed.Timeouts;
+import io.flotilla.transport.internal.DirectMemory;
 import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
@@ -33,7 +34,7 @@ final class Monitor implements AutoCloseable {
 
     Monitor(String address, String hostId) {
         this.hostId = hostId;
-        process = new ProcessMetrics(registry, hostId);
+        process = new ProcessMetrics(registry, hostId, DirectMemory::nettyBytes);
         try {
             endpoint = new HttpEndpoint(address);
         } catch (IOException e) {

@@ -1,5 +1,6 @@
 package io.flotilla.spring;
 
+import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
 import org.springframework.boot.autoconfigure.condition.SpringBootCondition;
 import org.springframework.context.annotation.ConditionContext;
@@ -15,7 +16,19 @@ final class Switches {
     static final class OnStarter extends SpringBootCondition {
         @Override
         public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
-            return outcome(context, STARTER, true);
+            ConditionOutcome outcome = outcome(context, STARTER, true);
+            if (outcome.isMatch()) {
+                requireSupported(SpringBootVersion.getVersion());
+            }
+            return outcome;
+        }
+
+        /** An older Spring Boot would start, but without the health indicators. */
+        static void requireSupported(String bootVersion) {
+            if (bootVersion.matches("[1-3]\\..*")) {
+                throw new IllegalStateException(
+                        "Flotilla's starter does not support Spring Boot " + bootVersion + "; move to Spring Boot 4");
+            }
         }
     }
 

@@ -3,6 +3,7 @@ package io.flotilla.transport.internal;
 import io.flotilla.spi.TransportException;
 import io.flotilla.transport.NettyTransportConfig;
 import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.util.BouncyCastleUtil;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -51,6 +52,10 @@ public record CertificateFiles(X509Certificate[] authorities, X509Certificate[] 
 
     /** Exposes Netty's PEM parser. Never instantiated. */
     private abstract static class Pem extends SslContext {
+        static {
+            NettyStatics.call(BouncyCastleUtil::isBcPkixAvailable);
+        }
+
         static X509Certificate[] certificates(InputStream in) throws GeneralSecurityException {
             return toX509Certificates(in);
         }

@@ -50,6 +50,11 @@ public final class DirectMemory {
         return OF_JVM;
     }
 
+    /** The bytes of direct memory that Netty holds in this process. The JVM's own meters omit them. */
+    public static long nettyBytes() {
+        return Math.max(0, PlatformDependent.usedDirectMemory());
+    }
+
     /** @throws TransportException if the JVM's direct memory limit is too low */
     public void requireEnough() throws TransportException {
         if (jvmBytes < LEAST_JVM_BYTES) {

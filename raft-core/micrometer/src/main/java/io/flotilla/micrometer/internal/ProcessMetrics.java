@@ -1,6 +1,7 @@
 package io.flotilla.micrometer.internal;
 
 import io.flotilla.micrometer.FlotillaMetrics;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
@@ -12,6 +13,7 @@ import io.micrometer.core.instrument.config.MeterFilter;
 import io.micrometer.core.instrument.distribution.DistributionStatisticConfig;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.DoubleStream;
 
 /**
@@ -27,8 +29,11 @@ public final class ProcessMetrics implements AutoCloseable {
     private final FlotillaMetrics engine;
     private final JvmGcMetrics collections = new JvmGcMetrics();
 
-    /** @param registry without meters yet. The caller keeps ownership of it */
-    public ProcessMetrics(MeterRegistry registry, String hostId) {
+    /**
+     * @param registry without meters yet. The caller keeps ownership of it
+     * @param nettyBytes the direct memory that Netty holds
+     */
+    public ProcessMetrics(MeterRegistry registry, String hostId, Supplier<Number> nettyBytes) {
         registry.config()
                 .meterFilter(new MeterFilter() {
                     @Override
@@ -53,6 +58,9 @@ public final class ProcessMetrics implements AutoCloseable {
                         new ProcessorMetrics(),
                         new UptimeMetrics())
                 .forEach(binder -> binder.bindTo(registry));
+        Gauge.builder("flotilla.netty.memory.bytes", nettyBytes)
+                .description("Direct memory that Netty holds")
+                .register(registry);
     }
 
     /** The engine's meters. Pass them to the host's configuration, and then let them monitor the host. */

@@ -4,6 +4,7 @@ import io.flotilla.example.kv.store.KvStore;
 import io.flotilla.example.kv.watch.WatchHub;
 import io.flotilla.micrometer.FlotillaMetrics;
 import io.flotilla.micrometer.internal.ProcessMetrics;
+import io.flotilla.transport.internal.DirectMemory;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Timer;
@@ -22,7 +23,7 @@ public final class KvMetrics implements AutoCloseable {
     private final ProcessMetrics process;
 
     public KvMetrics(String hostId) {
-        process = new ProcessMetrics(registry, hostId);
+        process = new ProcessMetrics(registry, hostId, DirectMemory::nettyBytes);
     }
 
     public FlotillaMetrics engine() {

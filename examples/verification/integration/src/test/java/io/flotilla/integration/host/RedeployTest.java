@@ -15,6 +15,9 @@ import io.flotilla.server.ServerSettings;
 import io.flotilla.shards.ShardServer;
 import io.flotilla.shards.ShardService;
 import io.flotilla.shards.Shards;
+import io.flotilla.transport.NettyTransportConfig;
+import io.netty.pkitesting.CertificateBuilder;
+import io.netty.pkitesting.X509Bundle;
 import java.io.File;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
@@ -57,6 +60,7 @@ class RedeployTest {
     }
 
     private String run(String sharedJars) throws Exception {
+        createCertificates();
         Path log = directory.resolve("log");
         Process process = ChildJvm.of(Container.class, "-XX:SoftRefLRUPolicyMSPerMB=0")
                 .with(
@@ -71,6 +75,18 @@ class RedeployTest {
             ChildJvm.kill(process);
         }
         return Files.readString(log);
+    }
+
+    /** Netty keeps further exceptions once it has read a PEM file. */
+    private void createCertificates() throws Exception {
+        var builder = new CertificateBuilder().ecp256();
+        X509Bundle ca =
+                builder.copy().subject("CN=ca").setIsCertificateAuthority(true).buildSelfSigned();
+        X509Bundle own =
+                builder.subject("CN=a").addSanUriName("flotilla://flotilla/a").buildIssuedBy(ca);
+        Files.writeString(directory.resolve("ca.pem"), ca.getCertificatePEM());
+        Files.writeString(directory.resolve("a.pem"), own.getCertificatePEM());
+        Files.writeString(directory.resolve("a.key"), own.getPrivateKeyPEM());
     }
 
     /** Arguments: the patterns of the container's jars, the data directory and the port. */
@@ -124,7 +140,13 @@ class RedeployTest {
     public static final class Application implements BiConsumer<String, String> {
         @Override
         public void accept(String data, String port) {
-            var settings = ServerSettings.builder(Path.of(data))
+            Path directory = Path.of(data);
+            var settings = ServerSettings.builder(directory)
+                    .id("a")
+                    .transport(NettyTransportConfig.mutualTls(
+                            directory.resolveSibling("ca.pem"),
+                            directory.resolveSibling("a.pem"),
+                            directory.resolveSibling("a.key")))
                     .listenAddress("127.0.0.1:" + port)
                     .build();
             try (var stores = new RocksDbStores(settings.stateDirectory(), 16 << 20)) {
