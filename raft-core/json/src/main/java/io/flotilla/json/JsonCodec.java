@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonStreamContext;
 import io.flotilla.Codec;
 import io.flotilla.json.internal.Binding;
+import io.flotilla.json.internal.Parsers;
 import io.flotilla.json.internal.Refusal;
 import io.flotilla.json.internal.Rules;
 import java.io.ByteArrayOutputStream;
@@ -125,7 +126,7 @@ public final class JsonCodec<T> implements Codec<T> {
         requireSize("decode", json.length);
         CharBuffer text = textOf(json);
         int start = skipsByteOrderMark && text.position() > 0 && text.get(0) == BYTE_ORDER_MARK ? 1 : 0;
-        try (JsonParser in = factory.createParser(text.array(), start, text.position() - start)) {
+        try (JsonParser in = Parsers.of(factory, text.array(), start, text.position())) {
             try {
                 in.nextToken();
                 @SuppressWarnings("unchecked") // Class.cast would refuse the wrapper of a primitive type

@@ -26,7 +26,7 @@ final class CanonicalJson {
         if (json.length > Rules.REQUEST.bytes()) {
             return json;
         }
-        try (JsonParser in = FACTORY.createParser(json)) {
+        try (JsonParser in = Parsers.of(FACTORY, json)) {
             String form = in.nextToken() == null ? "" : value(in, 0);
             return form.isEmpty() || in.nextToken() != null ? json : form.getBytes(UTF_8);
         } catch (IOException e) {

@@ -52,7 +52,7 @@ public final class NameTree {
     /** Returns the names in the JSON that this build neither has nor has removed. It ignores malformed JSON. */
     public Set<String> unknownIn(byte[] json) {
         Set<String> unknown = new TreeSet<>();
-        try (JsonParser in = RowJson.FACTORY.createParser(json)) {
+        try (JsonParser in = Parsers.of(RowJson.FACTORY, json)) {
             in.nextToken();
             walk(in, unknown);
         } catch (IOException e) {
