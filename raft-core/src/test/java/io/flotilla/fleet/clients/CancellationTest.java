@@ -13,6 +13,7 @@ import io.flotilla.Routing;
 import io.flotilla.client.SessionCommand;
 import io.flotilla.fleet.Fleet;
 import java.io.DataInput;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
@@ -68,10 +69,10 @@ class CancellationTest {
         SessionCommand prepared = openSessions(caller);
 
         for (int form = 0; form < 5; form++) {
-            List<CompletableFuture<?>> calls = proposeInEachForm(caller, prepared);
-            CompletableFuture<?> slow = calls.get(form);
+            List<CompletableFuture<?>> calls = new ArrayList<>(proposeInEachForm(caller, prepared));
+            CompletableFuture<?> slow = calls.remove(form);
             var _ = slow.whenComplete((_, _) -> fleet.stage.runFor(1_000));
-            calls.stream().filter(call -> !call.equals(slow)).forEach(call -> call.cancel(false));
+            calls.forEach(call -> call.cancel(false));
             assertThat(slow.cancel(false)).isTrue();
         }
 

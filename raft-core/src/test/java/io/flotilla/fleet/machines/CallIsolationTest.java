@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
-import io.flotilla.codec.RequestCodec;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
@@ -88,19 +87,19 @@ class CallIsolationTest {
 
     @Test
     void oversizedResultFailsOnlyTheForwardedCall() {
-        Fleet sim = Fleet.unstarted(1, 1, false);
+        Fleet sim = Fleet.unstarted(1, 1, EngineConfig.DEFAULT.withMaxBytesInMemory(4 << 20));
         for (long host = 1; host <= 3; host++) {
             sim.startHost(host, StateMachineFactory.inMemory((group, replica) -> new SizedResults()));
         }
         sim.await(sim.host(1).transferLeadership(1, 1, Fleet.MEDIUM));
-        int limit = RequestCodec.MAX_RESULT_BYTES;
+        int limit = 2 << 20;
 
         assertThat(sim.failure(sim.propose(2, 1, String.valueOf(limit + 1))))
                 .isInstanceOfSatisfying(
                         FlotillaException.ResultUnavailable.class,
                         e -> assertThat(e.outcome()).isEqualTo(Outcome.APPLIED));
         assertThat(sim.await(sim.propose(2, 1, String.valueOf(limit))).data()).hasSize(limit);
-        assertThat(sim.await(sim.propose(1, 1, "2000000")).data()).hasSize(2_000_000);
+        assertThat(sim.await(sim.propose(1, 1, "3000000")).data()).hasSize(3_000_000);
     }
 
     @Test

@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.buffer.ByteView;
+import io.flotilla.logdb.internal.ByteViewProxy;
 import io.flotilla.statemachine.testkit.CommandList;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -18,6 +20,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -168,15 +171,14 @@ class KvStoreTest {
     }
 
     private void setFormat(String version) {
-        try (Env<ByteBuffer> env = Env.builder().maxDbs(3).open(directory)) {
+        try (Env<DirectBuffer> env =
+                Env.builder(ByteViewProxy.INSTANCE).maxDbs(3).open(directory)) {
             env.dbiBuilder().name("meta").defaultComparator().open().put(direct("format"), direct(version));
         }
     }
 
-    private static ByteBuffer direct(String text) {
-        return ByteBuffer.allocateDirect(text.length())
-                .put(text.getBytes(UTF_8))
-                .flip();
+    private static DirectBuffer direct(String text) {
+        return new ByteView(ByteBuffer.allocateDirect(text.length()).put(text.getBytes(UTF_8)));
     }
 
     @Test

@@ -1,5 +1,7 @@
 package io.flotilla.example.ondisk.node;
 
+import io.flotilla.buffer.ByteView;
+import io.flotilla.logdb.internal.ByteViewProxy;
 import io.flotilla.logdb.internal.NewEnvironment;
 import io.flotilla.logdb.internal.ReaderSlots;
 import io.flotilla.statemachine.StopSignal;
@@ -21,6 +23,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 import org.lmdbjava.Cursor;
 import org.lmdbjava.Dbi;
@@ -58,20 +61,20 @@ public final class DiskMap implements AutoCloseable {
     private static final long FULL_BELOW_BYTES = 1L << 20;
     private static final Set<Integer> FULL_CODES = Set.of(28, 122); // ENOSPC, EDQUOT
 
-    private static final ThreadLocal<ByteBuffer> KEY =
-            ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(MAX_KEY_BYTES));
+    private static final ThreadLocal<ByteView> KEY =
+            ThreadLocal.withInitial(() -> new ByteView(ByteBuffer.allocateDirect(MAX_KEY_BYTES)));
 
     private final Path directory;
-    private final Env<ByteBuffer> env;
+    private final Env<DirectBuffer> env;
 
     /** Two databases. One holds the state; the other is empty, or is being filled from a snapshot. */
-    private final List<Dbi<ByteBuffer>> slots;
+    private final List<Dbi<DirectBuffer>> slots;
 
     /**
      * A database with one record: the number of the slot that holds the state (1 byte), and the applied index (8
      * bytes).
      */
-    private final Dbi<ByteBuffer> head;
+    private final Dbi<DirectBuffer> head;
 
     /** Buffered changes; {@code Optional.empty()} marks a deletion. */
     private final Map<ByteBuffer, Optional<byte[]>> pending = new ConcurrentHashMap<>();
@@ -90,16 +93,16 @@ public final class DiskMap implements AutoCloseable {
 
     /** A point-in-time view of the map. */
     public static final class Snapshot {
-        private final Txn<ByteBuffer> txn;
+        private final Txn<DirectBuffer> txn;
 
-        private Snapshot(Txn<ByteBuffer> txn) {
+        private Snapshot(Txn<DirectBuffer> txn) {
             this.txn = txn;
         }
     }
 
     private record Head(int slot, long appliedIndex) {}
 
-    private DiskMap(Path directory, Env<ByteBuffer> env) {
+    private DiskMap(Path directory, Env<DirectBuffer> env) {
         this.directory = directory;
         this.env = env;
         slots = List.of(
@@ -118,7 +121,7 @@ public final class DiskMap implements AutoCloseable {
                 .defaultComparator()
                 .flags(DbiFlags.MDB_CREATE)
                 .open();
-        try (Txn<ByteBuffer> txn = env.txnWrite()) {
+        try (Txn<DirectBuffer> txn = env.txnWrite()) {
             Head found = readHead(txn);
             slots.get(1 - found.slot()).drop(txn); // discards any partly loaded snapshot
             appliedIndex = found.appliedIndex();
@@ -134,7 +137,7 @@ public final class DiskMap implements AutoCloseable {
         try {
             NewEnvironment.makeIfAbsent(directory, "data.mdb", 0600);
             ReaderSlots.prepare(directory, MAX_READERS);
-            Env<ByteBuffer> env = Env.builder()
+            Env<DirectBuffer> env = Env.builder(ByteViewProxy.INSTANCE)
                     .mapSize(MAP_BYTES)
                     .maxDbs(3)
                     .maxReaders(MAX_READERS)
@@ -177,8 +180,8 @@ public final class DiskMap implements AutoCloseable {
             if (waiting != null) {
                 return waiting.orElse(null);
             }
-            try (Txn<ByteBuffer> txn = env.txnRead()) {
-                ByteBuffer found = slots.get(readHead(txn).slot()).get(txn, toDirectBuffer(key));
+            try (Txn<DirectBuffer> txn = env.txnRead()) {
+                DirectBuffer found = slots.get(readHead(txn).slot()).get(txn, toDirectBuffer(key));
                 return found == null ? null : bytes(found);
             }
         } finally {
@@ -229,10 +232,9 @@ public final class DiskMap implements AutoCloseable {
         if (appliedIndex == writtenIndex) {
             return;
         }
-        try (Txn<ByteBuffer> txn = env.txnWrite()) {
+        try (Txn<DirectBuffer> txn = env.txnWrite()) {
             Head now = new Head(readHead(txn).slot(), appliedIndex);
-            pending.forEach(
-                    (key, value) -> write(txn, slots.get(now.slot()), bytes(key.duplicate()), value.orElse(null)));
+            pending.forEach((key, value) -> write(txn, slots.get(now.slot()), key.array(), value.orElse(null)));
             write(txn, now);
             txn.commit();
         } catch (LmdbException e) {
@@ -264,10 +266,10 @@ public final class DiskMap implements AutoCloseable {
      */
     public void save(Snapshot snapshot, OutputStream out, StopSignal stop) throws Exception {
         DataOutputStream data = new DataOutputStream(new BufferedOutputStream(out));
-        try (Txn<ByteBuffer> txn = snapshot.txn) {
+        try (Txn<DirectBuffer> txn = snapshot.txn) {
             Head then = readHead(txn);
             data.writeLong(then.appliedIndex());
-            try (Cursor<ByteBuffer> cursor = slots.get(then.slot()).openCursor(txn)) {
+            try (Cursor<DirectBuffer> cursor = slots.get(then.slot()).openCursor(txn)) {
                 for (boolean more = cursor.seek(SeekOp.MDB_FIRST); more; more = cursor.seek(SeekOp.MDB_NEXT)) {
                     stop.throwIfStopped();
                     writeBytes(data, bytes(cursor.key()));
@@ -286,19 +288,19 @@ public final class DiskMap implements AutoCloseable {
         DataInputStream data = new DataInputStream(new BufferedInputStream(in));
         long index = data.readLong();
         int previous;
-        try (Txn<ByteBuffer> txn = env.txnWrite()) {
+        try (Txn<DirectBuffer> txn = env.txnWrite()) {
             previous = readHead(txn).slot();
             slots.get(1 - previous).drop(txn);
             txn.commit();
         }
         boolean more = true;
         while (more) {
-            try (Txn<ByteBuffer> txn = env.txnWrite()) {
+            try (Txn<DirectBuffer> txn = env.txnWrite()) {
                 more = copyBatch(data, txn, slots.get(1 - previous), stop);
                 txn.commit();
             }
         }
-        try (Txn<ByteBuffer> txn = env.txnWrite()) {
+        try (Txn<DirectBuffer> txn = env.txnWrite()) {
             write(txn, new Head(1 - previous, index));
             slots.get(previous).drop(txn);
             txn.commit();
@@ -310,8 +312,8 @@ public final class DiskMap implements AutoCloseable {
     }
 
     /** Copies pairs in one transaction. Returns false at the end of the stream. */
-    private static boolean copyBatch(DataInputStream data, Txn<ByteBuffer> txn, Dbi<ByteBuffer> slot, StopSignal stop)
-            throws Exception {
+    private static boolean copyBatch(
+            DataInputStream data, Txn<DirectBuffer> txn, Dbi<DirectBuffer> slot, StopSignal stop) throws Exception {
         for (long copied = 0; copied < MAX_PENDING_BYTES; ) {
             stop.throwIfStopped();
             int keyLength = data.readInt();
@@ -342,8 +344,8 @@ public final class DiskMap implements AutoCloseable {
         }
     }
 
-    private Head readHead(Txn<ByteBuffer> txn) {
-        ByteBuffer found = head.get(txn, toDirectBuffer(new byte[1]));
+    private Head readHead(Txn<DirectBuffer> txn) {
+        DirectBuffer found = head.get(txn, toDirectBuffer(new byte[1]));
         if (found == null) {
             return new Head(0, 0);
         }
@@ -351,17 +353,17 @@ public final class DiskMap implements AutoCloseable {
         return new Head(record.get(), record.getLong());
     }
 
-    private void write(Txn<ByteBuffer> txn, Head now) {
+    private void write(Txn<DirectBuffer> txn, Head now) {
         ByteBuffer record = ByteBuffer.allocate(1 + Long.BYTES);
         record.put((byte) now.slot()).putLong(now.appliedIndex());
         write(txn, head, new byte[1], record.array());
     }
 
-    private static void write(Txn<ByteBuffer> txn, Dbi<ByteBuffer> slot, byte[] key, byte @Nullable [] value) {
+    private static void write(Txn<DirectBuffer> txn, Dbi<DirectBuffer> slot, byte[] key, byte @Nullable [] value) {
         if (value == null) {
             slot.delete(txn, toDirectBuffer(key));
         } else {
-            slot.reserve(txn, toDirectBuffer(key), value.length).put(value);
+            ((ByteView) slot.reserve(txn, toDirectBuffer(key), value.length)).putBytes(0, value);
         }
     }
 
@@ -377,13 +379,15 @@ public final class DiskMap implements AutoCloseable {
         }
     }
 
-    private static ByteBuffer toDirectBuffer(byte[] key) {
-        return KEY.get().clear().put(key).flip();
+    private static DirectBuffer toDirectBuffer(byte[] key) {
+        ByteView direct = KEY.get();
+        direct.putBytes(0, key);
+        return new ByteView(direct, 0, key.length);
     }
 
-    private static byte[] bytes(ByteBuffer buffer) {
-        byte[] bytes = new byte[buffer.remaining()];
-        buffer.get(bytes);
+    private static byte[] bytes(DirectBuffer buffer) {
+        byte[] bytes = new byte[buffer.capacity()];
+        buffer.getBytes(0, bytes);
         return bytes;
     }
 
