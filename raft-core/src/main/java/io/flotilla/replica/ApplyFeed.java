@@ -445,7 +445,7 @@ final class ApplyFeed {
 
     private void checkSessions() {
         if (expiry.isDue(raft, applied, services.nowNs())) {
-            expiry.takeClosings(raft, machine).forEach(services::offer);
+            expiry.takeClosings(raft, machine, services.nowNs()).forEach(services::offer);
         }
     }
 

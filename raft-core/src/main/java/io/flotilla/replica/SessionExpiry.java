@@ -79,13 +79,17 @@ final class SessionExpiry {
      * Returns the closing entries, once {@link #isDue}. If one fails, the next mark closes its session. Call only while
      * nothing is being applied.
      */
-    List<Proposal> takeClosings(RaftNode raft, ReplicaMachine machine) {
+    List<Proposal> takeClosings(RaftNode raft, ReplicaMachine machine, long nowNs) {
+        long index = marks.removeFirst().index;
         List<Proposal> closings = new ArrayList<>(0);
-        machine.forUnusedSessions(marks.removeFirst().index, (id, token) -> {
+        machine.forUnusedSessions(index, (id, token) -> {
             byte[] entry = SessionEntry.encode(SessionEntry.CLOSE, id, token, new byte[0]);
             closings.add(
                     new FencedProposal(raft.key().groupId(), raft.term(), EntryKind.SESSION, entry, TIMEOUT_NS, 0));
         });
+        if (!closings.isEmpty() && marks.isEmpty()) {
+            marks.add(new Mark(nowNs, index));
+        }
         return closings;
     }
 }

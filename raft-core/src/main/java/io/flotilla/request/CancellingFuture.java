@@ -54,30 +54,30 @@ public class CancellingFuture<T extends @Nullable Object> extends CallerFuture<T
         if (!isDone()) {
             isCancelling = true;
             Future<?> current = step;
-            step = null;
             if (current != null) {
                 current.cancel(false);
             }
+            step = null;
         }
         return super.cancel(mayInterruptIfRunning);
     }
 
     @Override
     public final boolean complete(@Nullable T value) {
-        if (isCancelling) {
-            return false;
-        }
-        step = null;
-        return super.complete(value);
+        return releaseStepIf(!isCancelling && super.complete(value));
     }
 
     /** Ignores the failure of a step that is being cancelled. */
     @Override
     public final boolean completeExceptionally(Throwable cause) {
-        if (isCancelling) {
-            return false;
+        return releaseStepIf(!isCancelling && super.completeExceptionally(cause));
+    }
+
+    /** A completion that loses against a cancellation must leave the step to that. */
+    private boolean releaseStepIf(boolean hasCompleted) {
+        if (hasCompleted) {
+            step = null;
         }
-        step = null;
-        return super.completeExceptionally(cause);
+        return hasCompleted;
     }
 }

@@ -12,7 +12,7 @@ public final class ResultBudget {
     private final Map<String, Long> bytesByHost = new TreeMap<>();
     private long reservedBytes;
 
-    ResultBudget(long limitBytes) {
+    public ResultBudget(long limitBytes) {
         this.limitBytes = limitBytes;
     }
 

@@ -27,6 +27,14 @@ class UnpairedSurrogateTest {
                 .isEqualTo(EntityJson.canonicalForm(json("{'b':2, '~ud83d':1}")));
     }
 
+    /** The codec never writes this, but another client may have committed it. */
+    @Test
+    void escapeWithADigitBeyondAsciiKeepsItsMeaning() {
+        byte[] committed = json("{'tags':{'a':'~u004" + (char) 0x131 + "'}}");
+
+        assertThat(JsonCodecs.of(Tags.class).decode(committed).tags()).isEqualTo(Map.of("a", "A"));
+    }
+
     private static byte[] json(String text) {
         return text.replace('\'', '"').replace('~', '\\').getBytes(UTF_8);
     }

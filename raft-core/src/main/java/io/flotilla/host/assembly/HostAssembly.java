@@ -232,7 +232,6 @@ public final class HostAssembly {
                 engine.workers(),
                 replicas,
                 requests,
-                engine.memory().outgoingResults(),
                 calls,
                 hostCalls,
                 subscriptions,

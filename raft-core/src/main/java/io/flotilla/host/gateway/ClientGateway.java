@@ -31,7 +31,7 @@ public final class ClientGateway {
 
     final FrameParts parts = new FrameParts();
 
-    final GatewayContext host;
+    private final GatewayContext host;
     private final @Nullable ClientRequests requests;
     /** Guarded by itself, which also guards {@link #sweeping}. */
     private final Set<GatewayConnection> connections = new LinkedHashSet<>();

@@ -22,10 +22,10 @@ final class ClientResponses {
 
     private static final int OVERHEAD_BYTES = 96;
 
-    /** All clients count as one peer of the {@link ResultBudget}. No host has this id. */
+    /** All clients count as one peer of the {@link ResultBudget}, which admits one result for each. */
     private static final String CLIENTS = "";
 
-    /** @param isInBudget whether it counts against the host's budget for results, and not against the connection */
+    /** @param isInBudget whether it counts against the budget for results, and not against the connection */
     private record Large(HostResponse.ProposeOk ok, boolean isInBudget) {}
 
     private final GatewayMemory.Account memory;

@@ -151,7 +151,7 @@ final class GatewayConnection implements ClientChannel.Listener {
         this.certifiedName = certifiedName;
         this.memory = gateway.memory.new Account();
         this.responses =
-                new ClientResponses(memory, gateway.host.largeResults(), () -> close("it does not read its responses"));
+                new ClientResponses(memory, gateway.memory.largeResults, () -> close("it does not read its responses"));
     }
 
     @Override

@@ -10,7 +10,6 @@ import io.flotilla.host.calls.HostCallRouter;
 import io.flotilla.host.calls.RequestIntake;
 import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.host.subscription.HostSubscriptions;
-import io.flotilla.request.ResultBudget;
 
 /** The parts of a host that serve its clients. */
 public record GatewayContext(
@@ -20,7 +19,6 @@ public record GatewayContext(
         StepWorkers workers,
         LocalReplicas replicas,
         RequestIntake requests,
-        ResultBudget largeResults,
         GroupCalls calls,
         HostCallRouter hostCalls,
         HostSubscriptions subscriptions,

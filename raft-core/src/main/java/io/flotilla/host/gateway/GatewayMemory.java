@@ -1,5 +1,6 @@
 package io.flotilla.host.gateway;
 
+import io.flotilla.request.ResultBudget;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -17,6 +18,9 @@ final class GatewayMemory {
     /** A connection that holds at most this much may use the reserve, so that heavy clients cannot starve it. */
     private static final long LIGHT_BYTES = 16 << 10;
 
+    /** For results that cannot be computed again. Peers have their own, which no slow client can fill. */
+    final ResultBudget largeResults;
+
     private final long sharedBytes;
     private final long withReserveBytes;
     private final long nameShareBytes;
@@ -27,6 +31,7 @@ final class GatewayMemory {
     private final Map<String, Name> names = new TreeMap<>();
 
     GatewayMemory(long maxBytesInMemory, int maxMessageBytes) {
+        this.largeResults = new ResultBudget(maxBytesInMemory);
         this.sharedBytes = maxBytesInMemory / 2;
         this.withReserveBytes = sharedBytes + sharedBytes / 4 + maxMessageBytes;
         this.nameShareBytes = sharedBytes / 4 * 3;

@@ -168,7 +168,7 @@ class LargeRequestsTest {
     }
 
     @Test
-    void largeResultsOfAClientDisplaceNeitherEachOtherNorItsOtherCalls() {
+    void largeResultsOfAClientDisplaceNeitherEachOtherNorOtherCalls() {
         Fleet fleet = start(Limits.MAX_PAYLOAD_BYTES, 16 * MIB);
         ClientProcess process = fleet.stage.startClient("h5", List.of("h1:1"), config -> {});
         GroupCaller client = process.client();
@@ -180,6 +180,10 @@ class LargeRequestsTest {
         resultBytes = 0;
         var small = client.propose(1, Fleet.COMMAND, LONG);
         fleet.stage.runFor(100);
+        resultBytes = 5 * MIB;
+        var ofPeer = List.of(
+                fleet.host(2).propose(1, Fleet.COMMAND, LONG), fleet.host(2).propose(1, Fleet.COMMAND, LONG));
+        ofPeer.forEach(call -> assertThat(fleet.await(call).data()).hasSize(5 * MIB));
         assertThat(large).noneMatch(CompletableFuture::isDone);
 
         process.network().setReading(true);

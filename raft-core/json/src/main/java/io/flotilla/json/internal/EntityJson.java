@@ -61,7 +61,7 @@ public final class EntityJson {
 
     /** The name of the record that an event has; empty if it has none. */
     public static String nameOfEvent(byte[] json) {
-        try (JsonParser in = Parsers.of(RowJson.FACTORY, json)) {
+        try (JsonParser in = RowJson.FACTORY.createParser(json)) {
             return in.nextToken() == JsonToken.START_OBJECT && TYPE.equals(in.nextFieldName())
                     ? Objects.requireNonNullElse(in.nextTextValue(), "")
                     : "";
@@ -72,7 +72,7 @@ public final class EntityJson {
 
     /** The name of the record that a message has; empty if it has none. */
     public static String nameOfInput(byte[] json) {
-        try (JsonParser in = Parsers.of(RowJson.FACTORY, json)) {
+        try (JsonParser in = RowJson.FACTORY.createParser(json)) {
             return in.nextToken() == JsonToken.START_OBJECT ? Objects.requireNonNullElse(in.nextFieldName(), "") : "";
         } catch (IOException e) {
             return "";

@@ -5,12 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import java.io.IOException;
-import java.nio.CharBuffer;
 import java.util.HexFormat;
 
 /**
- * Creates every parser of this module. A map's key may have an unpaired surrogate, which is stored as an escape.
- * Jackson 2.23 refuses that escape in a field name, but not the character, so such escapes are replaced first.
+ * Creates parsers that read escapes as Jackson 2.21 does, so that stored rows and commands keep their meaning. A map's
+ * key may have an unpaired surrogate. Jackson 2.23 refuses its escape in a field name, but not the character itself.
  */
 public final class Parsers {
     private static final char BYTE_ORDER_MARK = 0xFEFF;
@@ -44,12 +43,20 @@ public final class Parsers {
         return factory.createParser(text, start, to - start);
     }
 
-    /** The character of the hexadecimal escape at that backslash; 0 if there is none. */
+    /** The character of the hexadecimal escape at that backslash; 0 if there is none. Normalizes its digits. */
     private static char escapedAt(char[] text, int at, int end) {
         if (end - at < ESCAPE_CHARS || text[at + 1] != 'u') {
             return 0;
         }
-        CharBuffer digits = CharBuffer.wrap(text, at + 2, ESCAPE_CHARS - 2);
-        return digits.chars().allMatch(HexFormat::isHexDigit) ? (char) HexFormat.fromHexDigits(digits) : 0;
+        int value = 0;
+        for (int i = at + 2; i < at + ESCAPE_CHARS; i++) {
+            int digit = text[i] & 0xFF; // Jackson 2.21 ignores the high byte
+            if (!HexFormat.isHexDigit(digit)) {
+                return 0;
+            }
+            text[i] = (char) digit;
+            value = value << 4 | HexFormat.fromHexDigit(digit);
+        }
+        return (char) value;
     }
 }
