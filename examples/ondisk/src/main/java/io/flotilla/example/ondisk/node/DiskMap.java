@@ -234,7 +234,8 @@ public final class DiskMap implements AutoCloseable {
         }
         try (Txn<DirectBuffer> txn = env.txnWrite()) {
             Head now = new Head(readHead(txn).slot(), appliedIndex);
-            pending.forEach((key, value) -> write(txn, slots.get(now.slot()), key.array(), value.orElse(null)));
+            pending.forEach(
+                    (key, value) -> write(txn, slots.get(now.slot()), bytes(new ByteView(key)), value.orElse(null)));
             write(txn, now);
             txn.commit();
         } catch (LmdbException e) {
