@@ -177,18 +177,17 @@ class LargeRequestsTest {
         resultBytes = 5 * MIB;
         var large = List.of(client.propose(1, Fleet.COMMAND, LONG), client.propose(1, Fleet.COMMAND, LONG));
         fleet.stage.runFor(100);
-        resultBytes = 0;
-        var small = client.propose(1, Fleet.COMMAND, LONG);
-        fleet.stage.runFor(100);
-        resultBytes = 5 * MIB;
         var ofPeer = List.of(
                 fleet.host(2).propose(1, Fleet.COMMAND, LONG), fleet.host(2).propose(1, Fleet.COMMAND, LONG));
         ofPeer.forEach(call -> assertThat(fleet.await(call).data()).hasSize(5 * MIB));
+        resultBytes = 0;
+        var small = client.propose(1, Fleet.COMMAND, LONG);
+        fleet.stage.runFor(100);
         assertThat(large).noneMatch(CompletableFuture::isDone);
 
         process.network().setReading(true);
 
-        assertThat(fleet.await(small).value()).isEqualTo(4);
+        assertThat(fleet.await(small).value()).isEqualTo(6);
         large.forEach(call -> assertThat(fleet.await(call).data()).hasSize(5 * MIB));
     }
 
