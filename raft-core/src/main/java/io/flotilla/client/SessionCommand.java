@@ -1,8 +1,8 @@
 package io.flotilla.client;
 
 import io.flotilla.FlotillaException;
-import io.flotilla.codec.SessionEntry;
 import io.flotilla.config.Limits;
+import io.flotilla.model.internal.SessionEntry;
 import java.nio.ByteBuffer;
 
 /** A command with its session and sequence number, from {@link Session#prepare}. Immutable. */

@@ -2,6 +2,7 @@ package io.flotilla.codec;
 
 import io.flotilla.ClusterId;
 import io.flotilla.config.Limits;
+import io.flotilla.model.internal.RunCommands;
 import io.flotilla.model.internal.StorePoint;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +30,11 @@ public final class ClientProtocol {
     public static final long IDLE_TIMEOUT_NS = 30_000_000_000L;
 
     private ClientProtocol() {}
+
+    /** What a run counts against the window of its connection: as much as its single commands. */
+    public static long weight(RunCommands run) {
+        return run.entriesLength() + (long) run.count() * REQUEST_OVERHEAD_BYTES;
+    }
 
     /** The value that a client's request has in place of a group uid. */
     public static long routingFlag(boolean leaderOnly) {

@@ -128,9 +128,9 @@ public final class GroupCallCodec {
                     leader.replicaId(),
                     leader.hostId().getBytes(UTF_8));
         } else if (result instanceof MembershipEntry entry) {
-            return new ProposeOk(requestId, entry.index(), entry.term(), 0, MembershipCodec.encode(entry.membership()));
+            return new ProposeOk(requestId, entry.index(), entry.term(), 0, encodeForCaller(entry.membership()));
         } else if (result instanceof Membership membership) {
-            return new ProposeOk(requestId, 0, 0, 0, MembershipCodec.encode(membership));
+            return new ProposeOk(requestId, 0, 0, 0, encodeForCaller(membership));
         }
         return new ProposeOk(requestId, 0, 0, 0, (byte[]) result);
     }
@@ -158,5 +158,11 @@ public final class GroupCallCodec {
         } catch (CorruptRecordException | IllegalArgumentException e) {
             throw new BadFrameException(String.valueOf(e.getMessage()));
         }
+    }
+
+    /** No caller needs to know how the log is stored, and one of release 0.13 could not read that. */
+    private static byte[] encodeForCaller(Membership membership) {
+        return MembershipCodec.encode(
+                membership.withFeatures(membership.features().withoutRuns()));
     }
 }

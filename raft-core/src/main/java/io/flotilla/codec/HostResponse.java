@@ -33,4 +33,7 @@ public sealed interface HostResponse {
      * @param message truncated to {@link RequestCodec#MAX_TEXT_BYTES}
      */
     record Failed(long requestId, int code, Outcome outcome, String message) implements HostResponse {}
+
+    /** Stands for a {@link ProposeOk} for each of some commands of a run. It has the first one's request id. */
+    record RunOk(long requestId, RunResults results) implements HostResponse {}
 }

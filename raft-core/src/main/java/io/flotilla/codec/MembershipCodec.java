@@ -37,6 +37,7 @@ import org.agrona.DirectBuffer;
  * With the bit for application versions, i32 applicationVersion comes next.
  *
  * Version 4 is version 3 with the bit for names, and with the string name before the highest replicaId.
+ * Version 5 is version 3 or 4 with the bit for runs.
  * </pre>
  */
 public final class MembershipCodec {
@@ -51,6 +52,8 @@ public final class MembershipCodec {
 
     /** The version of named groups, and of the metadata group that has them. Release 0.12 cannot read it. */
     public static final int NAMES_VERSION = 4;
+    /** The version of groups whose log may have packed blocks. Release 0.13 cannot read it. */
+    public static final int RUNS_VERSION = 5;
 
     /** The maximum number of replicas in a joint membership, counting both configurations. */
     private static final int MAX_REPLICAS = 2 * Limits.MAX_MEMBERS;
@@ -106,10 +109,10 @@ public final class MembershipCodec {
             Membership membership = switch (version) {
                 case VERSION -> readPlain(reader);
                 case DETAILED_VERSION -> readDetailed(reader, GroupFeatures.NONE);
-                case FEATURES_VERSION, NAMES_VERSION -> readDetailed(reader, readFeatures(reader));
+                case FEATURES_VERSION, NAMES_VERSION, RUNS_VERSION -> readDetailed(reader, readFeatures(reader));
                 default ->
                     throw new BadFrameException(
-                            "version must be " + VERSION + " to " + NAMES_VERSION + ", found " + version);
+                            "version must be " + VERSION + " to " + RUNS_VERSION + ", found " + version);
             };
             for (int i = guardBytes(membership.features()); i > 0; i--) {
                 if (reader.readByte() != 0) {
@@ -129,6 +132,9 @@ public final class MembershipCodec {
     private static int versionOf(Membership membership) {
         if (membership.features().equals(GroupFeatures.NONE)) {
             return membership.isPlain() ? VERSION : DETAILED_VERSION;
+        }
+        if (membership.features().supports(GroupFeatures.RUNS)) {
+            return RUNS_VERSION;
         }
         return membership.features().supports(GroupFeatures.NAMES) ? NAMES_VERSION : FEATURES_VERSION;
     }

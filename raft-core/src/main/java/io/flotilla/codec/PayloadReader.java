@@ -29,6 +29,10 @@ final class PayloadReader {
         end = offset + length;
     }
 
+    DirectBuffer buffer() {
+        return buffer;
+    }
+
     int position() {
         return position;
     }

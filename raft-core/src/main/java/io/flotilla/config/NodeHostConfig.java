@@ -214,6 +214,11 @@ public final class NodeHostConfig {
         return values.applicationVersion;
     }
 
+    /** See {@link Builder#allowRollback}. */
+    public boolean allowsRollback() {
+        return values.allowsRollback;
+    }
+
     /** The largest command, forwarded query or answer in bytes; see {@link Builder#maxMessageBytes}. */
     public int maxMessageBytes() {
         return values.maxMessageBytes;
@@ -280,6 +285,7 @@ public final class NodeHostConfig {
         private boolean placement;
         private int applicationVersion;
         private int maxMessageBytes = Limits.MAX_PAYLOAD_BYTES;
+        private boolean allowsRollback;
         private @Nullable Boolean joining;
         private @Nullable ClientAccess clients;
         private int maxClients = 4096;
@@ -436,6 +442,17 @@ public final class NodeHostConfig {
         }
 
         /**
+         * Keeps this host's data readable by release 0.13, at the cost of slower writes. Set it at every start on this
+         * release, from the first, until the way back is no longer needed. The default is false.
+         *
+         * <p>The host's groups then keep the log format of 0.13, and the host joins no group that has left it.
+         */
+        public Builder allowRollback(boolean value) {
+            allowsRollback = value;
+            return this;
+        }
+
+        /**
          * States whether this data directory was created to join an existing cluster (true) or to bootstrap one
          * (false). Peers accept a joining host even if they knew it with another disk. By default, a host with a
          * resolver counts as joining until it has bootstrapped a group with peers that never knew this host with an
@@ -545,6 +562,7 @@ public final class NodeHostConfig {
             copy.placement = placement;
             copy.applicationVersion = applicationVersion;
             copy.maxMessageBytes = maxMessageBytes;
+            copy.allowsRollback = allowsRollback;
             copy.joining = joining;
             copy.clients = clients;
             copy.maxClients = maxClients;

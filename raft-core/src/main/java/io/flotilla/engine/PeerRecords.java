@@ -61,6 +61,7 @@ record PeerRecords(
             return;
         }
         String hostId = remote.hostId();
+        incarnations.setLevel(hostId, remote.maxVersion());
         recordFeatures(remote);
         pin(hostId, remote.storeIncarnation());
         if (addresses.onHandshake(remote)) {

@@ -14,6 +14,7 @@ import io.flotilla.request.Request;
 import io.flotilla.request.SnapshotRequest;
 import io.flotilla.snapshot.CorruptSnapshotException;
 import io.flotilla.snapshot.DiskSpace;
+import io.flotilla.snapshot.ExportedFile;
 import io.flotilla.snapshot.FileSnapshotStorage;
 import io.flotilla.snapshot.SnapshotReader;
 import io.flotilla.spi.SnapshotStorage;
@@ -219,7 +220,7 @@ record SnapshotExport(HostThreads threads, SnapshotStorage storage, RequestIntak
         private boolean closed;
 
         Opened(StoredFile file, SnapshotInfo info) {
-            this.file = file;
+            this.file = new ExportedFile(file);
             this.info = info;
         }
 

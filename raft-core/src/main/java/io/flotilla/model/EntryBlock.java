@@ -2,6 +2,7 @@ package io.flotilla.model;
 
 import io.flotilla.model.internal.EntryBlockBuilder;
 import io.flotilla.model.internal.EntryCursor;
+import io.flotilla.model.internal.PackedBlocks;
 import java.util.Objects;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * header (little endian)                      entry
  *   0  u8   version (1)                         0  i32  payload length
  *   1  u8   flags (0)                           4  u8   kind ({@code EntryKind})
- *   2  u8   codec (0 = none, 1 = LZ4)           5       payload
+ *   2  u8   codec (1 = LZ4, 2 = packed)         5       payload
  *   3  u8   reserved (0)
  *   4  i32  length, header included
  *   8  i32  uncompressed length of the entries
@@ -24,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  *  32  i32  CRC32C of groupUid (8 bytes), header without this field, entries
  *  36       entries
  * </pre>
+ *
+ * <p>The codec is 0 for none, or the sum of those that apply. A packed block stores commands of one session under one
+ * session header.
  *
  * <p>The checksum is seeded with the groupUid, so a block fails verification in another group, or in another
  * incarnation of the same group id. Immutable: the backing array may be shared with other blocks and must not be
@@ -96,8 +100,8 @@ public final class EntryBlock {
      * @hidden
      */
     @SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
-    public static EntryBlock unchecked(byte[] bytes, int entryCount, long firstIndex, long term) {
-        return new EntryBlock(bytes, 0, bytes.length, entryCount, firstIndex, term);
+    public static EntryBlock unchecked(byte[] bytes, int length, int entryCount, long firstIndex, long term) {
+        return new EntryBlock(bytes, 0, length, entryCount, firstIndex, term);
     }
 
     /**
@@ -156,9 +160,27 @@ public final class EntryBlock {
         return bytes[offset + HEADER_LENGTH + (isCompressed() ? 0 : ENTRY_KIND_OFFSET)];
     }
 
-    /** Whether the entries are stored compressed. */
+    /** Whether the entries are stored with a codec, so that they must be {@linkplain #decompress decompressed}. */
     public boolean isCompressed() {
         return bytes[offset + CODEC_OFFSET] != 0;
+    }
+
+    /**
+     * Whether the block is packed, and not compressed with LZ4.
+     *
+     * @hidden
+     */
+    @SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
+    public boolean isPacked() {
+        return codec() == PackedBlocks.CODEC;
+    }
+
+    byte codec() {
+        return bytes[offset + CODEC_OFFSET];
+    }
+
+    private boolean hasLz4() {
+        return (codec() & Lz4Blocks.CODEC) != 0;
     }
 
     /** Length of the block in bytes once it is decompressed, header included. */
@@ -168,11 +190,11 @@ public final class EntryBlock {
 
     /** Returns a copy compressed with LZ4, or this block if it is small or would shrink by less than an eighth. */
     public EntryBlock compress(long groupUid) {
-        if (isCompressed()) {
+        if (hasLz4()) {
             return this;
         }
         EntryBlock result = Lz4Blocks.compress(this, groupUid);
-        result.original = result.isCompressed() ? this : null;
+        result.original = result.hasLz4() ? this : null;
         return result;
     }
 
@@ -183,12 +205,23 @@ public final class EntryBlock {
      * @throws CorruptBlockException if the compressed entries are malformed, which {@link #parse} does not check
      */
     public EntryBlock decompress() {
+        EntryBlock block = withoutLz4();
+        return block.isPacked() ? PackedBlocks.unpack(block) : block;
+    }
+
+    /**
+     * As {@link #decompress}, but leaves a packed block packed.
+     *
+     * @hidden
+     */
+    @SuppressWarnings("InvalidBlockTag") // Error Prone does not know the standard tag @hidden
+    public EntryBlock withoutLz4() {
         EntryBlock cached = original;
         if (cached != null) {
             original = null;
             return cached;
         }
-        return isCompressed() ? Lz4Blocks.decompress(this) : this;
+        return hasLz4() ? Lz4Blocks.decompress(this) : this;
     }
 
     /** True if {@code index} lies in the block. */
@@ -210,7 +243,8 @@ public final class EntryBlock {
             return this;
         }
         if (isCompressed()) {
-            return decompress().slice(low, high, groupUid).compress(groupUid);
+            EntryBlock plain = decompress().slice(low, high, groupUid);
+            return hasLz4() ? plain.compress(groupUid) : plain;
         }
         EntryCursor cursor = new EntryCursor();
         cursor.wrap(this);

@@ -53,6 +53,12 @@ public record GroupFeatures(
      */
     public static final long NAMES = 1L << 29;
 
+    /**
+     * Feature bit: the log may have packed blocks. Hosts announce it by their protocol level, not by this bit. Release
+     * 0.13 cannot read such a membership, so exports and answers to other hosts omit it.
+     */
+    public static final long RUNS = 1L << 32;
+
     /** The longest lease. An election can be delayed by this long. */
     public static final int MAX_LEASE_MS = 60_000;
     /** The state of a group that has used no optional feature. */
@@ -95,6 +101,11 @@ public record GroupFeatures(
     /** Returns a copy with further feature bits, for a group that goes on. */
     public GroupFeatures with(long bits) {
         return new GroupFeatures(supported | bits, leaseMs, false, compression, applicationVersion, name);
+    }
+
+    /** Returns a copy without {@link #RUNS}, for a use that does not include the log. */
+    public GroupFeatures withoutRuns() {
+        return new GroupFeatures(supported & ~RUNS, leaseMs, destroyed, compression, applicationVersion, name);
     }
 
     /** Creates the state of a group that requires no application version. */

@@ -2,6 +2,7 @@ package io.flotilla.model;
 
 import static io.flotilla.model.EntryBlock.HEADER_LENGTH;
 
+import io.flotilla.model.internal.PackedBlocks;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
@@ -9,7 +10,8 @@ import java.util.function.Consumer;
 import net.jpountz.lz4.LZ4Exception;
 import net.jpountz.lz4.LZ4Factory;
 
-/** Compresses and decompresses entry blocks. The header is followed by the entry kind (u8) and one LZ4 block. */
+/** Compresses and decompresses entry blocks. The header is followed by the entry kind (u8) and one LZ4 block.
+ * That holds all the bytes after the header of the plain or packed block. */
 final class Lz4Blocks {
     static final byte CODEC = 1;
     static final int DATA_OFFSET = HEADER_LENGTH + 1;
@@ -40,7 +42,8 @@ final class Lz4Blocks {
         }
         bytes[HEADER_LENGTH] = block.kind();
         beforeChecksum.accept(bytes);
-        EntryBlock compressed = withHeader(block, Arrays.copyOf(bytes, DATA_OFFSET + stored), CODEC, groupUid);
+        EntryBlock compressed =
+                withHeader(block, Arrays.copyOf(bytes, DATA_OFFSET + stored), block.codec() | CODEC, groupUid);
         return decompressesTo(compressed, block, bytes) ? compressed : block;
     }
 
@@ -63,7 +66,7 @@ final class Lz4Blocks {
             int size = LZ4.safeDecompressor()
                     .decompress(compressed.bytes(), DATA_OFFSET, compressed.length() - DATA_OFFSET, scratch, 0);
             return compressed.kind() == plain.kind()
-                    && compressed.uncompressedLength() == plain.length()
+                    && lengthWithoutLz4(compressed) == plain.length()
                     && Arrays.equals(
                             scratch,
                             0,
@@ -76,8 +79,14 @@ final class Lz4Blocks {
         }
     }
 
+    private static int lengthWithoutLz4(EntryBlock block) {
+        return block.codec() == CODEC
+                ? block.uncompressedLength()
+                : (int) PackedBlocks.length(block.uncompressedLength() - HEADER_LENGTH, block.entryCount());
+    }
+
     static EntryBlock decompress(EntryBlock block) {
-        byte[] bytes = new byte[block.uncompressedLength()];
+        byte[] bytes = new byte[lengthWithoutLz4(block)];
         try {
             int size = LZ4.safeDecompressor()
                     .decompress(
@@ -93,7 +102,7 @@ final class Lz4Blocks {
         } catch (LZ4Exception | IndexOutOfBoundsException e) {
             throw new CorruptBlockException(block + " cannot be decompressed: " + e.getMessage());
         }
-        EntryBlock plain = withHeader(block, bytes, (byte) 0, 0);
+        EntryBlock plain = withHeader(block, bytes, block.codec() & ~CODEC, 0);
         BlockCheck.validateStructure(bytes, 0, bytes.length);
         if (plain.kind() != block.kind()) {
             throw new CorruptBlockException(block + " must have kind " + block.kind() + ", found " + plain.kind());
@@ -101,11 +110,13 @@ final class Lz4Blocks {
         return plain;
     }
 
-    private static EntryBlock withHeader(EntryBlock source, byte[] bytes, byte codec, long groupUid) {
+    private static EntryBlock withHeader(EntryBlock source, byte[] bytes, int codec, long groupUid) {
         System.arraycopy(source.bytes(), source.offset(), bytes, 0, HEADER_LENGTH);
         ByteBuffer header = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
-        header.put(EntryBlock.CODEC_OFFSET, codec).putInt(EntryBlock.LENGTH_OFFSET, bytes.length);
-        header.putInt(EntryBlock.CRC_OFFSET, codec == 0 ? 0 : EntryBlock.checksum(bytes, 0, bytes.length, groupUid));
+        header.put(EntryBlock.CODEC_OFFSET, (byte) codec).putInt(EntryBlock.LENGTH_OFFSET, bytes.length);
+        header.putInt(
+                EntryBlock.CRC_OFFSET,
+                (codec & CODEC) == 0 ? 0 : EntryBlock.checksum(bytes, 0, bytes.length, groupUid));
         return new EntryBlock(bytes, 0, bytes.length, source.entryCount(), source.firstIndex(), source.term());
     }
 }

@@ -105,6 +105,8 @@ final class PlannedGroup {
     }
 
     boolean canAdd(PlannedHost host) {
-        return !hosts.contains(host) && !barred.contains(host);
+        return !hosts.contains(host)
+                && !barred.contains(host)
+                && !observed.unfitHosts().contains(host.id);
     }
 }

@@ -164,7 +164,9 @@ public final class Planner {
 
     private static void applyPin(PlannedGroup group, List<PlannedHost> pinned) {
         if (group.barred.isEmpty()
-                && pinned.stream().allMatch(host -> host.state.acceptsReplicas() || group.hosts.contains(host))) {
+                && pinned.stream()
+                        .allMatch(host ->
+                                (host.state.acceptsReplicas() && group.canAdd(host)) || group.hosts.contains(host))) {
             List.copyOf(group.hosts).forEach(group::remove);
             pinned.forEach(group::add);
             group.markChanged(Move.Reason.CONSTRAINT);

@@ -3,6 +3,7 @@ package io.flotilla.replica;
 import io.flotilla.FlotillaException;
 import io.flotilla.HostMetrics;
 import io.flotilla.ProposalResult;
+import io.flotilla.codec.RunResults;
 import io.flotilla.codec.StoredRecord;
 import io.flotilla.model.CorruptBlockException;
 import io.flotilla.model.EntryBlock;
@@ -11,6 +12,7 @@ import io.flotilla.request.Measurements;
 import io.flotilla.request.OutOfMemoryExit;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ProposalBatch;
+import io.flotilla.request.Run;
 import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.rsm.RunReader;
 import io.flotilla.rsm.SyncPoint;
@@ -19,6 +21,7 @@ import io.flotilla.statemachine.StorageFullException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * can check their deadlines.
  */
 public final class ApplyTask implements ReplicaMachine.Results {
+    /** The results of a run's commands from {@code position} on. */
+    private record RunAnswer(Proposal attempt, Run run, int position, RunResults results) {}
+
     private final Replica replica;
     private final ReplicaMachine machine;
     private final Completions completions;
@@ -71,6 +77,9 @@ public final class ApplyTask implements ReplicaMachine.Results {
     private int batchAt;
     private int awaitedAt;
     private boolean holdsWakes;
+
+    /** The run whose results are being collected; null for none. */
+    private @Nullable RunAnswer answer;
     /** Actions that complete callers' futures, to be run on the completion executor. */
     private List<Runnable> completed = List.of();
 
@@ -197,8 +206,8 @@ public final class ApplyTask implements ReplicaMachine.Results {
     @SuppressWarnings("MixedMutabilityReturnType") // callers only read it
     private List<EntryBlock> decompressedBlocks() {
         for (int i = 0; i < blocks.size(); i++) {
-            if (blocks.get(i).isCompressed()) {
-                return blocks.stream().map(EntryBlock::decompress).toList();
+            if (blocks.get(i).isCompressed() && !blocks.get(i).isPacked()) {
+                return blocks.stream().map(EntryBlock::withoutLz4).toList();
             }
         }
         return blocks;
@@ -250,20 +259,57 @@ public final class ApplyTask implements ReplicaMachine.Results {
         if (batch == null) {
             return;
         }
-        if (batch.proposal((int) (index - batch.firstIndex())).isForRemoteCaller()) {
+        int slot = (int) (index - batch.firstIndex());
+        Proposal proposal = batch.proposal(slot);
+        if (proposal.run() instanceof Run joined) {
+            if (answer == null && !proposal.isDone()) {
+                int position = batch.positionInRun(slot);
+                answer = new RunAnswer(
+                        proposal, joined, position, new RunResults(index, batch.term(), joined.count() - position));
+            }
+            if (answer != null) {
+                answer.results.add(value, data);
+                if (answer.position + answer.results.count() == joined.count()) {
+                    answerRun();
+                }
+            }
+        } else if (completesHere(proposal)) {
+            batch.complete(index, value, data);
+        } else {
+            deferCompletion(() -> batch.complete(index, value, data));
+        }
+    }
+
+    /** Prepares this thread for completing a proposal; false if the completion executor must do that. */
+    private boolean completesHere(Proposal proposal) {
+        if (proposal.isForRemoteCaller()) {
             holdsWakes = true;
             HeldWakes.hold();
-            batch.complete(index, value, data);
         } else if (completions.hasExecutor()) {
-            deferCompletion(() -> batch.complete(index, value, data));
+            return false;
         } else {
-            afterResults(); // the caller's callback may run here
-            batch.complete(index, value, data);
+            releaseWakes(); // the caller's callback may run here
+        }
+        return true;
+    }
+
+    /** Passes on the results that a run has so far. */
+    private void answerRun() {
+        RunAnswer next = answer;
+        if (next != null) {
+            answer = null;
+            Executor executor = completesHere(next.attempt) ? Runnable::run : this::deferCompletion;
+            next.run.onResults(next.position, next.results, executor, null);
         }
     }
 
     @Override
     public void afterResults() {
+        answerRun();
+        releaseWakes();
+    }
+
+    private void releaseWakes() {
         if (holdsWakes) {
             holdsWakes = false;
             HeldWakes.release();
@@ -285,8 +331,14 @@ public final class ApplyTask implements ReplicaMachine.Results {
     public void onSkipped(long index, @Nullable ProposalResult first, @Nullable FlotillaException cause) {
         ProposalBatch batch = batchOf(index);
         if (batch != null) {
-            Proposal proposal = batch.proposal((int) (index - batch.firstIndex()));
-            deferCompletion(cause == null ? () -> proposal.answer(first) : () -> proposal.completeExceptionally(cause));
+            answerRun();
+            int slot = (int) (index - batch.firstIndex());
+            Proposal whole = batch.proposal(slot);
+            Proposal proposal = whole.run() instanceof Run joined ? joined.claim(batch.positionInRun(slot)) : whole;
+            if (proposal != null) {
+                deferCompletion(
+                        cause == null ? () -> proposal.answer(first) : () -> proposal.completeExceptionally(cause));
+            }
         }
     }
 

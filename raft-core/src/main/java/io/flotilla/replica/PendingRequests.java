@@ -17,6 +17,7 @@ import io.flotilla.request.ProposalBatch;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.request.ReadyRequest;
 import io.flotilla.request.Request;
+import io.flotilla.request.Run;
 import io.flotilla.request.TransferRequest;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.ArrayList;
@@ -60,6 +61,9 @@ final class PendingRequests {
 
     /** Whether some waiting proposal may have to be cut into parts. */
     private boolean mayHaveLargeCommands;
+
+    /** Whether a long run has arrived since the last append. */
+    private boolean hasLongRun;
 
     private boolean hasMoreToAppend;
     /** Whether the last {@link #submit} left reads queued, because of a congested link. */
@@ -197,22 +201,45 @@ final class PendingRequests {
     // ---- arrival ----------------------------------------------------------------------------------------------------
 
     void add(Proposal proposal) {
-        if (proposals.tryJoinEarlierAttempt(proposal, raft)) {
-            return;
+        Run run = proposal.run();
+        if (run != null && (!canAppendWhole(run) || tryAdmit(proposal) != null)) {
+            run.takeParts().forEach(this::add);
+        } else if (run != null) {
+            hasLongRun |= RunGate.isLong(run.count());
+            enqueue(proposal);
+        } else if (!proposals.tryJoinEarlierAttempt(proposal, raft)) {
+            addCommand(proposal);
         }
+    }
+
+    /** Commands are prepared, withheld and cut into parts one by one. */
+    private boolean canAppendWhole(Run run) {
+        return preparations == null
+                && hasSessions()
+                && run.commands().length() <= services.host().maxPartBytes();
+    }
+
+    /** Counts a proposal against the state disks and this replica's memory. Returns the refusal, or null. */
+    private @Nullable FlotillaException tryAdmit(Proposal proposal) {
         if (!services.host().diskSpace().reports().isEmpty() && raft.role() == RoleKind.LEADER) {
             FlotillaException refusal = SpaceGate.admit(
                     raft, handle, proposal, services.host().diskSpace().reports(), proposals.appendedBytes());
             if (refusal != null) {
-                services.fail(proposal, refusal);
-                return;
+                return refusal;
             }
         }
         // Move the memory permit to this replica's limit, because the proposal's batch will release it there. The
         // permit may have come from an earlier replica.
         // A timer entry needs no permit: a group has one at a time, and a full limit would starve it.
-        if (proposal.kind() != EntryKind.TIMER && !proposal.acquirePermit(handle.limit())) {
-            services.fail(proposal, handle.busyError(proposal.weight()));
+        return proposal.kind() == EntryKind.TIMER || proposal.acquirePermit(handle.limit())
+                ? null
+                : handle.busyError(proposal.weight());
+    }
+
+    private void addCommand(Proposal proposal) {
+        FlotillaException refusal = tryAdmit(proposal);
+        if (refusal != null) {
+            services.fail(proposal, refusal);
             return;
         }
         // The checks for a term and for sessions need the proposal itself in the queue.
@@ -228,7 +255,7 @@ final class PendingRequests {
     private void enqueue(Proposal proposal) {
         proposals.waiting().addLast(proposal);
         mayHaveSessionEntries |= proposal.kind() == EntryKind.SESSION;
-        mayHaveLargeCommands |= ProposalBatcher.isCut(proposal, services.host().maxPartBytes());
+        mayHaveLargeCommands |= NextBlock.isCut(proposal, services.host().maxPartBytes());
         if (proposal instanceof FencedProposal fenced && fenced.term() != fencedTerm) {
             fencedTerm = -1;
         }
@@ -362,6 +389,10 @@ final class PendingRequests {
                     return;
                 }
                 mayHaveLargeCommands = false; // the feature is recorded in this log, or no proposal needs it
+            }
+            if (hasLongRun && changes.isEmpty()) {
+                hasLongRun = false;
+                RunGate.tryOpen(raft, services.peers(), nowNs);
             }
             if ((clock == null || !clock.isStarting()) && !handle.areCommandsPaused(services.nowNs())) {
                 hasMoreToAppend = batcher.append(raft, proposals, replica.groupUid(), clock, nowNs, services);

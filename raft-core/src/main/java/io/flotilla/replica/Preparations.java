@@ -1,7 +1,7 @@
 package io.flotilla.replica;
 
-import io.flotilla.codec.SessionEntry;
 import io.flotilla.model.internal.EntryKind;
+import io.flotilla.model.internal.SessionEntry;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.request.PreparedProposal;

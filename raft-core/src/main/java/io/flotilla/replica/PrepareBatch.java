@@ -1,8 +1,8 @@
 package io.flotilla.replica;
 
-import io.flotilla.codec.SessionEntry;
 import io.flotilla.config.Limits;
 import io.flotilla.model.internal.EntryKind;
+import io.flotilla.model.internal.SessionEntry;
 import io.flotilla.request.OutOfMemoryExit;
 import io.flotilla.request.Proposal;
 import io.flotilla.rsm.ReplicaMachine;

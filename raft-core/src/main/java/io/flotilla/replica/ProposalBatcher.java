@@ -4,16 +4,13 @@ import io.flotilla.HostMetrics;
 import io.flotilla.config.Limits;
 import io.flotilla.model.Compression;
 import io.flotilla.model.EntryBlock;
-import io.flotilla.model.internal.EntryBlockBuilder;
 import io.flotilla.model.internal.LargeCommand;
 import io.flotilla.model.internal.LocalInput;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.request.Measurements;
-import io.flotilla.request.PreparedProposal;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ProposalBatch;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -38,8 +35,7 @@ public final class ProposalBatcher {
     /** Parts follow the block size of the link, but not below this. It bounds the number of entries of a command. */
     private static final int MIN_PART_BYTES = 16 << 10;
 
-    private final ArrayList<byte[]> payloads = new ArrayList<>();
-    private final ArrayList<Proposal> batched = new ArrayList<>();
+    private final NextBlock next = new NextBlock();
 
     /**
      * Appends about one block of waiting proposals, if the leader accepts them now. Proposals that no quorum could be
@@ -68,45 +64,42 @@ public final class ProposalBatcher {
         int maxPartBytes = LargeCommandGate.isOpen(raft) ? services.host().maxPartBytes() : Integer.MAX_VALUE;
         long bytes = 0;
         GroupClock running = clock != null && clock.isRunning() ? clock : null;
-        int overhead = EntryBlock.ENTRY_HEADER_LENGTH + (running == null ? 0 : Long.BYTES);
+
         ArrayDeque<Proposal> waiting = pending.waiting();
-        int blockBytes = waiting.size() > 1 ? raft.blockBytes() : Limits.MAX_BLOCK_BYTES;
+        boolean hasSeveral =
+                waiting.size() > 1 || (!waiting.isEmpty() && waiting.element().count() > 1);
+        int blockBytes = hasSeveral ? raft.blockBytes() : Limits.MAX_BLOCK_BYTES;
         while (pending.isWorthAppending() && raft.canPropose() && bytes < blockBytes / 2) {
             byte kind = waiting.element().kind();
-            long timeMs = running == null ? 0 : running.nowMs();
-            if (isCut(waiting.element(), maxPartBytes)) {
-                bytes += appendRun(raft, pending, groupUid, running, nowNs, services);
+            long timeMs = running == null ? -1 : running.nowMs();
+            if (NextBlock.isCut(waiting.element(), maxPartBytes)) {
+                bytes += appendLarge(raft, pending, groupUid, running, nowNs, services);
                 continue;
             }
             // The link carries compressed bytes, which the last block predicts.
             int limit = (int) Math.min(Limits.MAX_BLOCK_BYTES, (long) blockBytes * pending.compressionRatio());
-            takeProposals(waiting, limit, overhead, maxPartBytes);
-            EntryBlock block = buildBlock(raft, groupUid, running != null, timeMs);
-            if (block.length() > MAX_OVERSHOOT * blockBytes && batched.size() > 1) {
-                while (!batched.isEmpty()) {
-                    waiting.addFirst(batched.remove(batched.size() - 1));
-                }
-                takeProposals(waiting, blockBytes, overhead, maxPartBytes);
-                block = buildBlock(raft, groupUid, running != null, timeMs);
+            if (!next.take(waiting, limit, maxPartBytes, timeMs, RunGate.isOpen(raft))) {
+                continue;
+            }
+            EntryBlock block = buildBlock(raft, groupUid);
+            if (block.length() > MAX_OVERSHOOT * blockBytes && block.entryCount() > 1) {
+                next.returnTo(waiting);
+                next.take(waiting, blockBytes, maxPartBytes, timeMs, RunGate.isOpen(raft));
+                block = buildBlock(raft, groupUid);
             }
             pending.setCompressionRatio(Math.max(1, block.uncompressedLength() / block.length()));
             if (running != null) {
                 running.onAppending(kind, block.lastIndex(), timeMs);
             }
-            onAppended(finishBatch(raft.lastIndex() + 1, raft.term(), nowNs), pending, metrics);
+            onAppended(next.finish(block.firstIndex(), raft.term(), nowNs), pending, metrics);
             bytes += block.uncompressedLength();
             raft.step(new LocalInput.Propose(block), nowNs);
         }
         return bytes > 0 && !waiting.isEmpty();
     }
 
-    /** Whether a proposal becomes a {@link LargeCommand}. */
-    static boolean isCut(Proposal proposal, int maxPartBytes) {
-        return proposal.isLarge() || proposal.commandLength() > maxPartBytes;
-    }
-
-    /** Appends the next proposal as a run, with no other entry in between. Returns the length of its payload. */
-    private int appendRun(
+    /** Appends the next proposal in parts, with no other entry in between. Returns the length of its payload. */
+    private int appendLarge(
             RaftNode raft,
             PendingProposals pending,
             long groupUid,
@@ -120,50 +113,26 @@ public final class ProposalBatcher {
         byte[] payload = proposal.payload();
         long timeMs = clock == null ? -1 : clock.nowMs();
         int partBytes = Math.min(services.host().maxPartBytes(), Math.max(MIN_PART_BYTES, raft.blockBytes()));
-        List<EntryBlock> run = new LargeCommand.Whole(
+        List<EntryBlock> parts = new LargeCommand.Whole(
                         proposal.kind(), payload, payload.length - proposal.commandLength(), timeMs)
                 .cut(partBytes, raft.lastIndex() + 1, raft.term(), groupUid);
-        long tailIndex = raft.lastIndex() + run.size();
+        long tailIndex = raft.lastIndex() + parts.size();
         if (clock != null) {
             clock.onAppending(proposal.kind(), tailIndex, timeMs);
         }
-        batched.clear();
-        batched.add(proposal);
+        next.takeLarge(proposal);
         onAppended(
-                finishBatch(tailIndex, raft.term(), nowNs),
+                next.finish(tailIndex, raft.term(), nowNs),
                 pending,
                 services.host().metrics());
-        for (EntryBlock block : run) {
+        for (EntryBlock block : parts) {
             raft.step(new LocalInput.Propose(compressIfEnabled(block, raft, groupUid)), nowNs);
         }
         return payload.length;
     }
 
-    private void takeProposals(ArrayDeque<Proposal> waiting, int blockBytes, int entryOverhead, int maxPartBytes) {
-        int length = EntryBlock.HEADER_LENGTH;
-        batched.clear();
-        while (true) {
-            Proposal proposal = waiting.peekFirst();
-            if (proposal == null
-                    || isCut(proposal, maxPartBytes)
-                    || (!batched.isEmpty() && proposal.kind() != batched.get(0).kind())
-                    || (!batched.isEmpty() && length + proposal.payload().length + entryOverhead > blockBytes)) {
-                break;
-            }
-            waiting.removeFirst();
-            payloads.add(proposal.payload());
-            length += entryOverhead + proposal.payload().length;
-            batched.add(proposal);
-        }
-    }
-
-    private EntryBlock buildBlock(RaftNode raft, long groupUid, boolean timed, long timeMs) {
-        byte kind = batched.get(0).kind();
-        EntryBlock block = timed
-                ? EntryBlockBuilder.timed(kind, payloads, timeMs, raft.lastIndex() + 1, raft.term(), groupUid)
-                : EntryBlockBuilder.of(kind, payloads, raft.lastIndex() + 1, raft.term(), groupUid);
-        payloads.clear();
-        return compressIfEnabled(block, raft, groupUid);
+    private EntryBlock buildBlock(RaftNode raft, long groupUid) {
+        return compressIfEnabled(next.build(raft.lastIndex() + 1, raft.term(), groupUid), raft, groupUid);
     }
 
     private static EntryBlock compressIfEnabled(EntryBlock block, RaftNode raft, long groupUid) {
@@ -177,23 +146,5 @@ public final class ProposalBatcher {
                 HostMetrics.Sample.QUEUE_NS,
                 batch.measuredNs() - batch.proposal(0).submittedNs());
         metrics.record(HostMetrics.Sample.APPEND_ENTRIES, batch.count());
-    }
-
-    private ProposalBatch finishBatch(long firstIndex, long term, long nowNs) {
-        long earliest = Long.MAX_VALUE;
-        long bytes = 0;
-        for (int i = 0; i < batched.size(); i++) {
-            Proposal proposal = batched.get(i);
-            if (proposal instanceof PreparedProposal prepared) {
-                bytes += prepared.heldBytes();
-                proposal = prepared.original();
-                batched.set(i, proposal);
-            }
-            bytes += proposal.takePermit();
-            earliest = Math.min(earliest, proposal.deadlineNs());
-        }
-        Proposal[] slots = batched.toArray(new Proposal[0]);
-        batched.clear();
-        return new ProposalBatch(firstIndex, term, slots, bytes, earliest, nowNs);
     }
 }

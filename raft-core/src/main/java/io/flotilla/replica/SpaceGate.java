@@ -1,9 +1,9 @@
 package io.flotilla.replica;
 
 import io.flotilla.FlotillaException;
-import io.flotilla.codec.SessionEntry;
 import io.flotilla.model.Membership;
 import io.flotilla.model.internal.EntryKind;
+import io.flotilla.model.internal.SessionEntry;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.request.Proposal;
 import io.flotilla.snapshot.DiskReports;
@@ -60,8 +60,8 @@ final class SpaceGate {
         if (machine == null) {
             return null;
         }
-        SpaceGate gate =
-                new SpaceGate(leader, reports, (long) proposal.payload().length + OVERHEAD_BYTES, unappliedBytes);
+        SpaceGate gate = new SpaceGate(
+                leader, reports, proposal.entriesLength() + (long) proposal.count() * OVERHEAD_BYTES, unappliedBytes);
         if (!gate.hasRoom(ReserveUse.NONE)) {
             ReserveUse use = reserveUse(proposal, machine);
             if (!gate.hasRoom(use)) {
@@ -79,6 +79,9 @@ final class SpaceGate {
 
     private static ReserveUse reserveUse(Proposal proposal, ManagedStorage machine) {
         byte[] payload = proposal.payload();
+        if (proposal.run() != null) {
+            return ReserveUse.NONE; // it is split, and each command is judged alone
+        }
         if (proposal.kind() == EntryKind.TIMER) {
             return ReserveUse.HALF; // a timer that repeats can add data without end
         }

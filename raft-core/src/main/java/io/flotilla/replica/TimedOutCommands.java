@@ -1,11 +1,15 @@
 package io.flotilla.replica;
 
-import io.flotilla.codec.SessionEntry;
 import io.flotilla.model.internal.EntryKind;
+import io.flotilla.model.internal.SessionEntry;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ProposalBatch;
+import io.flotilla.request.Run;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -14,35 +18,49 @@ import java.util.TreeMap;
  * would queue behind the first on a link or disk that is already too slow, and time out too. Owned by the step worker.
  */
 final class TimedOutCommands {
-    private record Slot(ProposalBatch batch, int position) {}
+    @SuppressWarnings("ArrayRecordComponent") // instances are never compared
+    private record Slot(ProposalBatch batch, int position, byte[] entry) {}
 
     private final Map<ByteBuffer, Slot> byHeader = new TreeMap<>();
+    private final Map<ProposalBatch, List<ByteBuffer>> headersByBatch = new LinkedHashMap<>();
 
     /** Records the commands of a batch whose deadline has passed. The caller fails their proposals. */
     void add(ProposalBatch batch, long nowNs) {
         for (int i = 0; i < batch.count(); i++) {
             Proposal proposal = batch.proposal(i);
-            if (isSessionCommand(proposal) && proposal.deadlineNs() - nowNs <= 0) {
-                byHeader.putIfAbsent(header(proposal), new Slot(batch, i));
+            if (!isSessionCommand(proposal) || proposal.deadlineNs() - nowNs > 0) {
+                continue;
             }
+            Run run = proposal.run();
+            if (run == null) {
+                add(new Slot(batch, i, proposal.payload()));
+            } else if (!proposal.isDone() && (i == 0 || !batch.proposal(i - 1).equals(proposal))) {
+                List<byte[]> entries = run.commands().entries(0, run.count());
+                for (int position = 0; position < entries.size(); position++) {
+                    add(new Slot(batch, i + position, entries.get(position)));
+                }
+            }
+        }
+    }
+
+    private void add(Slot slot) {
+        if (byHeader.putIfAbsent(header(slot.entry), slot) == null) {
+            headersByBatch.computeIfAbsent(slot.batch, _ -> new ArrayList<>()).add(header(slot.entry));
         }
     }
 
     /** Call when a batch is no longer pending. */
     void remove(ProposalBatch batch) {
-        for (int i = 0; i < batch.count() && !byHeader.isEmpty(); i++) {
-            if (isSessionCommand(batch.proposal(i))) {
-                byHeader.remove(header(batch.proposal(i)));
-            }
+        List<ByteBuffer> headers = headersByBatch.remove(batch);
+        if (headers != null) {
+            headers.forEach(byHeader::remove);
         }
     }
 
     /** Puts a proposal in the place of its earlier attempt, if that attempt's whole batch is uncommitted. */
     boolean tryReplace(Proposal retry, long commitIndex) {
-        Slot slot = isSessionCommand(retry) ? byHeader.remove(header(retry)) : null;
-        if (slot == null
-                || slot.batch.firstIndex() <= commitIndex
-                || !Arrays.equals(slot.batch.proposal(slot.position).payload(), retry.payload())) {
+        Slot slot = isSessionCommand(retry) ? byHeader.remove(header(retry.payload())) : null;
+        if (slot == null || slot.batch.firstIndex() <= commitIndex || !Arrays.equals(slot.entry, retry.payload())) {
             return false;
         }
         retry.releasePermit(); // the batch holds the earlier attempt's permit
@@ -55,7 +73,7 @@ final class TimedOutCommands {
                 && SessionEntry.operation(proposal.payload(), 0, proposal.payload().length) == SessionEntry.COMMAND;
     }
 
-    private static ByteBuffer header(Proposal proposal) {
-        return ByteBuffer.wrap(proposal.payload(), 0, SessionEntry.HEADER_LENGTH);
+    private static ByteBuffer header(byte[] entry) {
+        return ByteBuffer.wrap(entry, 0, SessionEntry.HEADER_LENGTH);
     }
 }

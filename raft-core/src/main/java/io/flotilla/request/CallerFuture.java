@@ -26,7 +26,7 @@ public class CallerFuture<T extends @Nullable Object> extends CompletableFuture<
     private @Nullable Observer<? super T> observer;
 
     /** Sets the only observer. Call this before the future is shared with another thread. */
-    public final void observe(Observer<? super T> only) {
+    public final void observe(@Nullable Observer<? super T> only) {
         observer = only;
     }
 
@@ -34,7 +34,7 @@ public class CallerFuture<T extends @Nullable Object> extends CompletableFuture<
      * Whether this future is cancelled, or the call that observes it as one of its attempts. Such a request must not be
      * sent. The thread that owns it fails it instead, so that its call ends as after any other failure.
      */
-    public final boolean isWithdrawn() {
+    public boolean isWithdrawn() {
         return isCancelled() || (observer instanceof CallerFuture<?> call && call.isCancelled());
     }
 

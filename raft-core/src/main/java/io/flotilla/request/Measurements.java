@@ -58,7 +58,8 @@ public final class Measurements {
         return CompletableFuture.failedFuture(cause);
     }
 
-    private void count(HostMetrics.Operation operation, @Nullable Throwable cause) {
+    /** Counts a request that has ended; {@code cause} is null after a success. */
+    public void count(HostMetrics.Operation operation, @Nullable Throwable cause) {
         try {
             if (metrics != null && (cause == null || cause instanceof FlotillaException)) {
                 metrics.onRequest(operation, (FlotillaException) cause);

@@ -2,9 +2,9 @@ package io.flotilla.request;
 
 import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
-import io.flotilla.codec.SessionEntry;
 import io.flotilla.config.Limits;
 import io.flotilla.model.internal.EntryKind;
+import io.flotilla.model.internal.SessionEntry;
 
 /** A command for a group's log. It is the only object that the leader's host allocates for each proposal. */
 public sealed class Proposal extends RoutedRequest<ProposalResult>
@@ -26,7 +26,7 @@ public sealed class Proposal extends RoutedRequest<ProposalResult>
         this.payload = payload;
     }
 
-    /** The command; read only. */
+    /** The command; read only. For a {@linkplain #run run}, it is the first one. */
     public byte[] payload() {
         return payload;
     }
@@ -34,6 +34,18 @@ public sealed class Proposal extends RoutedRequest<ProposalResult>
     /** The length of the payload in bytes, without a session header. */
     public int commandLength() {
         return payload.length - (kind == EntryKind.SESSION ? SessionEntry.HEADER_LENGTH : 0);
+    }
+
+    /** The number of log entries that it becomes, unless it is large. */
+    public final int count() {
+        Run run = run();
+        return run == null ? 1 : run.count();
+    }
+
+    /** The total length of the payloads of those entries, in bytes. */
+    public final int entriesLength() {
+        Run run = run();
+        return run == null ? payload.length : run.commands().entriesLength();
     }
 
     /** Whether the command fits neither in one entry nor in one frame. */

@@ -5,7 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The proposals of one appended block: slot i holds the proposal at {@code firstIndex + i}. The step worker creates it,
+ * The proposals of one appended block: slot i holds the proposal at {@code firstIndex + i}, so a run fills
+ * several. The step worker creates it,
  * and an apply task completes its proposals.
  */
 public final class ProposalBatch {
@@ -54,6 +55,15 @@ public final class ProposalBatch {
         return proposals[slot];
     }
 
+    /** The position of a slot's command in its run, which must not be done. */
+    public int positionInRun(int slot) {
+        int first = slot;
+        while (first > 0 && proposals[first - 1].equals(proposals[slot])) {
+            first--;
+        }
+        return slot - first;
+    }
+
     /** Replaces a proposal that has timed out with its retry. No apply task may have this batch yet. */
     public void replace(int slot, Proposal retry) {
         proposals[slot] = retry;
@@ -100,10 +110,12 @@ public final class ProposalBatch {
         if (!hasLate(nowNs)) {
             return;
         }
+        Proposal previous = null;
         for (Proposal proposal : proposals) {
-            if (proposal.deadlineNs() - nowNs <= 0 && !proposal.isDone()) {
+            if (!proposal.equals(previous) && proposal.deadlineNs() - nowNs <= 0 && !proposal.isDone()) {
                 into.add(proposal);
             }
+            previous = proposal;
         }
     }
 

@@ -83,6 +83,11 @@ public abstract sealed class RoutedRequest<T extends @Nullable Object> extends T
         return bytes;
     }
 
+    /** Lets {@code part} count against this request's limit. This request's weight must fall by that of the part. */
+    final void sharePermitWith(RoutedRequest<?> part) {
+        part.permit = permit;
+    }
+
     /** Ends this request with the outcome of {@code result}, on the thread that completes {@code result}. */
     public final void follow(CompletableFuture<T> result) {
         var unused = result.whenComplete((value, cause) -> {

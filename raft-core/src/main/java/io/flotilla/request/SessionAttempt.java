@@ -4,11 +4,16 @@ import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.Routing;
 import io.flotilla.model.internal.EntryKind;
+import io.flotilla.model.internal.SessionEntry;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One attempt of a session entry, on the host or client that repeats it, or on the server that relays it for a client.
  * Owned by the thread that routes it.
+ *
+ * <p>Until that thread starts it, later commands of the session can {@linkplain #tryJoin join} it. It then stands for a
+ * {@link Run}, and weighs as much as the single attempts would.
  */
 public final class SessionAttempt extends Proposal {
     /** Null unless the command keeps its order. */
@@ -18,11 +23,17 @@ public final class SessionAttempt extends Proposal {
     private boolean wasChecked;
     private volatile boolean isPassed;
 
+    // Until the attempt is sealed, these three are guarded by this.
+    private boolean isSealed;
+    private @Nullable Run run;
+    /** What the run adds to the first command's weight. */
+    private int runBytes;
+
     public SessionAttempt(long groupId, byte[] entry, long timeoutNs) {
         this(groupId, entry, timeoutNs, Routing.FORWARD);
     }
 
-    private SessionAttempt(long groupId, byte[] entry, long timeoutNs, Routing routing) {
+    public SessionAttempt(long groupId, byte[] entry, long timeoutNs, Routing routing) {
         super(groupId, EntryKind.SESSION, entry, timeoutNs, routing, 0);
     }
 
@@ -39,6 +50,103 @@ public final class SessionAttempt extends Proposal {
                 Outcome.NOT_APPLIED, "earlier commands of the group have yet to reach its leader: nothing was sent");
     }
 
+    /**
+     * Adds a copy of a command to this attempt's run, unless the attempt is sealed or its memory limit is reached. Hold
+     * this attempt's monitor.
+     *
+     * @param joined the same run in each call
+     */
+    public boolean tryJoin(Run joined, byte[] command) {
+        MemoryLimit limit = isSealed ? null : permit();
+        int weight = SessionEntry.HEADER_LENGTH + command.length + OVERHEAD_BYTES;
+        if (limit == null || !joined.commands().hasRoomFor(command) || !limit.tryAcquire(weight)) {
+            return false;
+        }
+        if (run == null) {
+            run = joined;
+            observe(null); // the run answers the calls
+        }
+        joined.commands().add(command);
+        runBytes += weight;
+        return true;
+    }
+
+    /** Whether no command can join any more. Hold this attempt's monitor. */
+    public boolean isSealed() {
+        return isSealed;
+    }
+
+    private void seal() {
+        synchronized (this) {
+            if (isSealed) {
+                return;
+            }
+            isSealed = true;
+        }
+        if (run != null) {
+            run.onSealed();
+        }
+    }
+
+    /** For a run that has arrived whole. Call it before the attempt gets its permit. */
+    void setRun(Run whole) {
+        run = whole;
+        runBytes = entriesLength() - payload().length + (whole.count() - 1) * OVERHEAD_BYTES;
+    }
+
+    @Override
+    public @Nullable Run run() {
+        return run;
+    }
+
+    @Override
+    public void start(long nowNs) {
+        seal();
+        super.start(nowNs);
+    }
+
+    @Override
+    int payloadBytes() {
+        return super.payloadBytes() + runBytes;
+    }
+
+    /** Returns an attempt of another entry, with this one's routing, path and time. */
+    SessionAttempt copyFor(byte[] entry) {
+        SessionAttempt copy = new SessionAttempt(groupId(), entry, deadlineNs(), routing());
+        copy.path = path;
+        copy.setUsesReserve(usesReserve());
+        copy.markForRemoteCaller();
+        return copy;
+    }
+
+    /** Lets a part go on from where this run is. */
+    void handOverTo(SessionAttempt part) {
+        part.hasLeft = hasLeft;
+        part.wasChecked = wasChecked;
+        part.setSubmittedNs(submittedNs());
+        if (permit() != null) {
+            sharePermitWith(part);
+            runBytes -= (int) part.weight();
+        }
+    }
+
+    @Override
+    public boolean isWithdrawn() {
+        return run == null ? super.isWithdrawn() : run.hasCancelledCall();
+    }
+
+    /** Fails the remaining parts of a run. */
+    @Override
+    public boolean completeExceptionally(Throwable cause) {
+        seal();
+        if (run == null) {
+            return super.completeExceptionally(cause);
+        }
+        List<SessionAttempt> parts = run.takeParts();
+        parts.forEach(part -> part.reject(cause));
+        return !parts.isEmpty();
+    }
+
     public boolean isOrdered() {
         return path != null;
     }
@@ -46,6 +154,11 @@ public final class SessionAttempt extends Proposal {
     /** Call this before the attempt is queued. */
     public void setPath(CommandPath shared) {
         path = shared;
+    }
+
+    /** Gives this part the path of its run. */
+    public void sharePathOf(SessionAttempt whole) {
+        path = whole.path;
     }
 
     /**
@@ -109,6 +222,12 @@ public final class SessionAttempt extends Proposal {
 
     public boolean wasChecked() {
         return wasChecked;
+    }
+
+    /** Fails a command that was never offered, and leaves the path open for those behind it. */
+    public void refuseAlone(FlotillaException cause) {
+        path = null;
+        reject(cause);
     }
 
     /** Closes the path at once, because the session learns of the failure only later. */

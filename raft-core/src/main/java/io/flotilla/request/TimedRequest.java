@@ -29,8 +29,13 @@ public abstract non-sealed class TimedRequest<T extends @Nullable Object> extend
     }
 
     @Override
-    public final void start(long nowNs) {
+    public void start(long nowNs) {
         timeNs += nowNs;
+    }
+
+    /** Replaces the timeout. Call it before {@link #start}. */
+    public final void setTimeoutNs(long timeoutNs) {
+        timeNs = timeoutNs;
     }
 
     @Override
@@ -55,6 +60,11 @@ public abstract non-sealed class TimedRequest<T extends @Nullable Object> extend
     /** See {@link #markForRemoteCaller}. */
     public final boolean isForRemoteCaller() {
         return forRemoteCaller;
+    }
+
+    /** The run for which this request stands; null if it stands only for itself. Valid after {@link #start}. */
+    public @Nullable Run run() {
+        return null;
     }
 
     /** Releases the memory permit, if the request holds one. See {@link RoutedRequest}. */

@@ -1,12 +1,13 @@
 package io.flotilla.rsm;
 
-import io.flotilla.codec.SessionEntry;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.internal.EntryCursor;
 import io.flotilla.model.internal.EntryKind;
+import io.flotilla.model.internal.SessionEntry;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.CommandBatch;
 import io.flotilla.statemachine.Result;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import org.agrona.DirectBuffer;
@@ -47,6 +48,8 @@ final class BlockCommands implements CommandBatch, Command {
     private @Nullable SessionFilter sessions;
     /** Bytes before the command in each entry of the current block. */
     private int headerLength;
+
+    private boolean inSession;
 
     /** The group time of the current command; -1 if the state machine does not use group time. */
     private long timeMs = -1;
@@ -164,6 +167,17 @@ final class BlockCommands implements CommandBatch, Command {
         return values[(int) (index - low)];
     }
 
+    /** The result values of {@code [from, to)}, big endian; null if any result of the batch has data. */
+    byte @Nullable [] valuesWithoutData(long from, long to) {
+        if (data != null) {
+            return null;
+        }
+        int length = (int) (to - from);
+        ByteBuffer bytes = ByteBuffer.allocate(length * Long.BYTES);
+        bytes.asLongBuffer().put(values, (int) (from - low), length);
+        return bytes.array();
+    }
+
     /** The result data of the command at {@code index}, or null. */
     byte @Nullable [] data(long index) {
         byte[][] all = data;
@@ -204,7 +218,7 @@ final class BlockCommands implements CommandBatch, Command {
                 if (index >= high) {
                     return false;
                 }
-                if (index >= low && (headerLength == 0 || (sessions != null && sessions.shouldRun(index)))) {
+                if (index >= low && (!inSession || (sessions != null && sessions.shouldRun(index)))) {
                     // The timestamp overrides the stored time, which differs between replicas that got their timed
                     // state machine at different log indexes.
                     if (timeMs >= 0 && cursor.timestampMs() >= 0) {
@@ -224,7 +238,8 @@ final class BlockCommands implements CommandBatch, Command {
             inBlock = holdsCommands(block);
             if (inBlock) {
                 cursor.wrap(block);
-                headerLength = EntryKind.isSession(block.kind()) ? SessionEntry.HEADER_LENGTH : 0;
+                inSession = EntryKind.isSession(block.kind());
+                headerLength = inSession && !block.isPacked() ? SessionEntry.HEADER_LENGTH : 0;
             }
         }
     }

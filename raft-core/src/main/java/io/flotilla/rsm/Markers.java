@@ -1,9 +1,9 @@
 package io.flotilla.rsm;
 
-import io.flotilla.codec.SessionEntry;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.internal.EntryCursor;
 import io.flotilla.model.internal.EntryKind;
+import io.flotilla.model.internal.SessionEntry;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -46,7 +46,7 @@ public final class Markers {
         EntryCursor cursor = new EntryCursor();
         for (EntryBlock block : blocks) {
             cursor.wrap(block);
-            while (EntryKind.isSession(block.kind()) && cursor.next() && cursor.index() < high) {
+            while (EntryKind.isSession(block.kind()) && !block.isPacked() && cursor.next() && cursor.index() < high) {
                 int at = cursor.payloadOffset();
                 boolean marker = cursor.index() >= low
                         && SessionEntry.operation(block.bytes(), at, cursor.contentLength()) == SessionEntry.CLOSE;

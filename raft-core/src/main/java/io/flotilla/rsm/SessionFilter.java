@@ -4,12 +4,13 @@ import io.flotilla.FlotillaException;
 import io.flotilla.LeaderInfo;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
-import io.flotilla.codec.SessionEntry;
 import io.flotilla.config.Limits;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.internal.EntryCursor;
 import io.flotilla.model.internal.EntryKind;
 import io.flotilla.model.internal.MemoryBudget;
+import io.flotilla.model.internal.PackedBlocks;
+import io.flotilla.model.internal.SessionEntry;
 import io.flotilla.rsm.SessionTable.Verdict;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * their results and answers the duplicates. Owned by the thread that applies entries.
  */
 final class SessionFilter {
+
+    private static final int MIN_CACHED_TOGETHER = 4;
 
     private final SessionTable table;
     private final SessionResults cache;
@@ -53,6 +56,11 @@ final class SessionFilter {
 
         for (int i = 0; i < blocks.size(); i++) {
             EntryBlock block = blocks.get(i);
+            if (block.isPacked()
+                    && (start(block) >= end(block) || table.tryApplyRun(block, start(block), end(block)))) {
+                continue;
+            }
+            block = block.decompress();
             cursor.wrap(block);
             while (EntryKind.isSession(block.kind()) && next()) {
                 Verdict verdict =
@@ -63,6 +71,15 @@ final class SessionFilter {
             }
         }
         cursor.release();
+    }
+
+    /** The block's entries in this batch start at this index. */
+    private long start(EntryBlock block) {
+        return Math.max(low, block.firstIndex());
+    }
+
+    private long end(EntryBlock block) {
+        return Math.min(high, block.lastIndex() + 1);
     }
 
     private void addException(long index, Verdict verdict) {
@@ -91,6 +108,9 @@ final class SessionFilter {
     void finish(List<EntryBlock> blocks, BlockCommands commands, ReplicaMachine.@Nullable Results results) {
         for (int i = 0; i < blocks.size(); i++) {
             EntryBlock block = blocks.get(i);
+            if (block.isPacked() && tryFinishRun(block, commands, results)) {
+                continue;
+            }
             cursor.wrap(block);
             while (next()) {
                 finishEntry(block, commands, results);
@@ -100,6 +120,22 @@ final class SessionFilter {
         if (!runsAll()) {
             cache.releaseUnneeded(); // a session may have ended
         }
+    }
+
+    /** Caches the results of a packed block together, if all its commands have run and none has data. */
+    private boolean tryFinishRun(EntryBlock block, BlockCommands commands, ReplicaMachine.@Nullable Results results) {
+        long from = start(block);
+        long to = end(block);
+        byte[] values = runsAll() && to - from >= MIN_CACHED_TOGETHER ? commands.valuesWithoutData(from, to) : null;
+        if (values == null
+                || !cache.tryAddRun(
+                        sessionId(block), PackedBlocks.sequence(block, to - 1), to - 1, block.term(), values)) {
+            return false;
+        }
+        for (long index = from; results != null && index < to; index++) {
+            results.onResult(index, commands.value(index), null);
+        }
+        return true;
     }
 
     private void finishEntry(EntryBlock block, BlockCommands commands, ReplicaMachine.@Nullable Results results) {
@@ -155,11 +191,14 @@ final class SessionFilter {
     }
 
     private long sessionId(EntryBlock block) {
-        return SessionEntry.sessionId(block.bytes(), cursor.payloadOffset());
+        return SessionEntry.sessionId(
+                block.bytes(), block.isPacked() ? PackedBlocks.sessionOffset(block) : cursor.payloadOffset());
     }
 
     private long sequence(EntryBlock block) {
-        return SessionEntry.sequence(block.bytes(), cursor.payloadOffset());
+        return block.isPacked()
+                ? PackedBlocks.sequence(block, cursor.index())
+                : SessionEntry.sequence(block.bytes(), cursor.payloadOffset());
     }
 
     private boolean next() {

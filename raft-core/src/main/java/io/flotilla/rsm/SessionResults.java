@@ -3,6 +3,7 @@ package io.flotilla.rsm;
 import io.flotilla.ProposalResult;
 import io.flotilla.config.Limits;
 import io.flotilla.model.internal.MemoryBudget;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +25,7 @@ final class SessionResults {
     private static final int OWN_ROWS = 64;
 
     /** The heap that a row takes, used or not, including the header of its data. */
-    private static final int ROW_BYTES = 64;
+    private static final int ROW_BYTES = 72;
 
     private static final long MIN_SWEEP_BYTES = 4L << 10;
     private static final int MIN_CAPACITY = 16;
@@ -36,7 +37,10 @@ final class SessionResults {
     private static final int INDEX = 2;
     private static final int TERM = 3;
     private static final int VALUE = 4;
-    private static final int FIELDS = 5;
+    /** 0 for one result. Otherwise the data has the values of this many commands, and the row names the last. */
+    private static final int RUN_LENGTH = 5;
+
+    private static final int FIELDS = 6;
 
     private final SessionTable table;
     private final MemoryBudget memory;
@@ -63,23 +67,48 @@ final class SessionResults {
     }
 
     void add(long sessionId, long sequence, long index, long term, long value, byte @Nullable [] data) {
+        if (tryMakeRoom(data)) {
+            addRow(sessionId, sequence, index, term, value, 0, data == null ? null : data.clone());
+        }
+    }
+
+    /**
+     * Caches the results of consecutive commands in one row, unless that finds no memory.
+     *
+     * @param values see {@link BlockCommands#valuesWithoutData}; retained
+     */
+    boolean tryAddRun(long sessionId, long lastSequence, long lastIndex, long term, byte[] values) {
+        if (size == rowData.length || bytes > sweepAtBytes) {
+            evictResults();
+        }
+        boolean fits = tryResizeReservation(dataBytes + values.length);
+        if (fits) {
+            addRow(sessionId, lastSequence, lastIndex, term, 0, values.length / Long.BYTES, values);
+        }
+        return fits;
+    }
+
+    private boolean tryMakeRoom(byte @Nullable [] data) {
         if (data != null && data.length > Limits.MAX_FRAME_BYTES) {
-            return;
+            return false;
         }
         if (size == rowData.length || bytes > sweepAtBytes) {
             evictResults();
             tryResizeReservation(dataBytes);
         }
-        if (data != null && !reserveOrEvict(data.length)) {
-            return;
-        }
+        return data == null || reserveOrEvict(data.length);
+    }
+
+    private void addRow(
+            long sessionId, long sequence, long index, long term, long value, int runLength, byte @Nullable [] data) {
         int row = size * FIELDS;
         rows[row + SESSION] = sessionId;
         rows[row + SEQUENCE] = sequence;
         rows[row + INDEX] = index;
         rows[row + TERM] = term;
         rows[row + VALUE] = value;
-        rowData[size] = data == null ? null : data.clone();
+        rows[row + RUN_LENGTH] = runLength;
+        rowData[size] = data;
         dataBytes += bytesOf(size) - OVERHEAD_BYTES;
         bytes += bytesOf(size++);
     }
@@ -225,8 +254,12 @@ final class SessionResults {
     ProposalResult find(long sessionId, long sequence) {
         for (int i = size - 1; i >= 0; i--) {
             int row = i * FIELDS;
-            if (rows[row + SESSION] == sessionId && rows[row + SEQUENCE] == sequence) {
-                byte[] data = rowData[i];
+            long later = rows[row + SEQUENCE] - sequence;
+            byte[] data = rowData[i];
+            if (rows[row + SESSION] == sessionId && data != null && later >= 0 && later < rows[row + RUN_LENGTH]) {
+                long value = ByteBuffer.wrap(data).getLong(data.length - (int) (later + 1) * Long.BYTES);
+                return new ProposalResult(rows[row + INDEX] - later, rows[row + TERM], value, null);
+            } else if (rows[row + SESSION] == sessionId && later == 0) {
                 return new ProposalResult(
                         rows[row + INDEX], rows[row + TERM], rows[row + VALUE], data == null ? null : data.clone());
             }

@@ -1,10 +1,11 @@
 package io.flotilla.rsm;
 
-import io.flotilla.codec.SessionEntry;
 import io.flotilla.config.Limits;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.internal.EntryCursor;
 import io.flotilla.model.internal.EntryKind;
+import io.flotilla.model.internal.PackedBlocks;
+import io.flotilla.model.internal.SessionEntry;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
@@ -192,6 +193,28 @@ public final class SessionTable {
             skipped.add(index, index);
         }
         return verdict;
+    }
+
+    /**
+     * Applies the commands {@code [from, to)} of a packed block at once, if they extend a session that has no gap.
+     * Otherwise changes nothing, and returns false.
+     */
+    boolean tryApplyRun(EntryBlock packed, long from, long to) {
+        byte[] bytes = packed.bytes();
+        int header = PackedBlocks.sessionOffset(packed);
+        long sequence = PackedBlocks.sequence(packed, from);
+        Session session = find(SessionEntry.sessionId(bytes, header));
+        if (session == null
+                || session.token != SessionEntry.token(bytes, header)
+                || session.executed != null
+                || sequence != session.highest + 1
+                || sequence < session.lowestNeeded) {
+            return false;
+        }
+        session.highest += to - from;
+        session.lowestNeeded = Math.max(session.lowestNeeded, SessionEntry.lowestNeeded(bytes, header));
+        session.lastUsedIndex = to - 1;
+        return true;
     }
 
     private Verdict applyOperation(long index, byte[] bytes, int offset, int length) {

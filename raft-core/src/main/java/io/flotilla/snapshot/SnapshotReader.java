@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * it to a state machine. Not thread safe.
  */
 public final class SnapshotReader {
-    private static final int FOOTER_LENGTH = Long.BYTES + Integer.BYTES;
+    static final int FOOTER_LENGTH = Long.BYTES + Integer.BYTES;
 
     private final StoredFile file;
     private final SnapshotHeader header;

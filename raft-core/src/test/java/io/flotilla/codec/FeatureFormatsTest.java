@@ -29,6 +29,7 @@ import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.internal.EntryBlockBuilder;
 import io.flotilla.model.internal.EntryKind;
 import io.flotilla.model.internal.MembershipEdit;
+import io.flotilla.model.internal.SessionEntry;
 import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.rsm.SessionTable;
 import io.flotilla.rsm.WitnessMachine;

@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.flotilla.ProposalResult;
-import io.flotilla.codec.SessionEntry;
 import io.flotilla.model.internal.MemoryBudget;
+import io.flotilla.model.internal.SessionEntry;
 import io.flotilla.rsm.SessionTable.Verdict;
 import org.junit.jupiter.api.Test;
 

@@ -3,7 +3,7 @@ package io.flotilla.rsm;
 import static io.flotilla.config.Limits.SESSION_WINDOW;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.codec.SessionEntry;
+import io.flotilla.model.internal.SessionEntry;
 import io.flotilla.rsm.SessionTable.Verdict;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

@@ -54,6 +54,7 @@ public final class ServerSettings {
     private final @Nullable Duration replaceAfter;
     private final Duration checkInterval;
     private final @Nullable Long logBudgetBytes;
+    private final boolean allowsRollback;
     private final String zone;
     private final List<String> doubts;
     private final NettyTransportConfig transport;
@@ -83,6 +84,7 @@ public final class ServerSettings {
         this.replaceAfter = values.replaceAfter;
         this.checkInterval = values.checkInterval;
         this.logBudgetBytes = values.logBudgetBytes;
+        this.allowsRollback = values.allowsRollback;
         this.zone = values.zone;
         this.doubts = values.doubts;
         this.transport = values.transport;
@@ -287,6 +289,7 @@ public final class ServerSettings {
                         deployment, id, directory, LmdbLogDb.factory(), NettyTransport.factory(transport))
                 .listenAddress(listenAddress)
                 .addresses(peers())
+                .allowRollback(allowsRollback)
                 .stateDirectory(stateDirectory);
         return anyPort ? config : config.advertisedAddress(advertisedAddress);
     }
@@ -301,6 +304,7 @@ public final class ServerSettings {
         private @Nullable String deployment;
         private @Nullable String id;
         private @Nullable Path stateDirectory;
+        private boolean allowsRollback;
         private @Nullable String listenAddress;
         private @Nullable String advertisedAddress;
         private Map<String, String> initialMembers = Map.of();
@@ -432,6 +436,15 @@ public final class ServerSettings {
          */
         public Builder logBudgetBytes(long bytes) {
             logBudgetBytes = bytes;
+            return this;
+        }
+
+        /**
+         * {@code allow.rollback}: {@code true} keeps this server's data readable by release 0.13, at the cost of slower
+         * writes. Remove it before the server returns to 0.13.
+         */
+        public Builder allowRollback(boolean value) {
+            allowsRollback = value;
             return this;
         }
 

@@ -39,6 +39,7 @@ final class SettingsFile {
             "bootstrap",
             "replicas",
             "zone",
+            "allow.rollback",
             "tls.ca",
             "tls.certificate",
             "tls.key",
@@ -204,6 +205,9 @@ final class SettingsFile {
         ServerSettings.Builder settings = ServerSettings.builder(directory);
         ifSet("deployment", value -> settings.deployment(value.text()));
         ifSet("id", value -> settings.id(value.text()));
+        ifSet(
+                "allow.rollback",
+                value -> settings.allowRollback(value.oneOf("true", "false").equals("true")));
         ifSet("state.directory", value -> settings.stateDirectory(value.path()));
         ifSet("listen", value -> settings.listenAddress(value.text()));
         ifSet("advertise", value -> settings.advertisedAddress(value.text()));

@@ -182,7 +182,7 @@ final class FlotillaProperties {
             case "tls.ca", "tls.certificate", "tls.key" -> PropertyValues.file(property, resources);
             case "election.timeout", "replace.after", "check.interval" -> PropertyValues.time(property);
             case "log.budget.bytes" -> Long.toString(PropertyValues.bytes(property));
-            case "insecure" -> Boolean.toString(property.flag());
+            case "insecure", "allow.rollback" -> Boolean.toString(property.flag());
             default -> property.text();
         });
     }

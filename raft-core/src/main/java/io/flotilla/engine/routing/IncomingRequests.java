@@ -4,7 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostRequest.RequestPiece;
-import io.flotilla.codec.SessionEntry;
+import io.flotilla.model.internal.SessionEntry;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.MemoryLimit;
 import io.flotilla.request.MessageLimits;

@@ -4,6 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.replica.Completions;
 import io.flotilla.request.CallerFuture;
 import io.flotilla.request.Request;
+import io.flotilla.request.Run;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -51,8 +52,20 @@ public final class CallbackExecutor {
         }
     }
 
-    /** Releases the memory permit of a request, and fails it. */
+    /** Runs a further task beside one of {@link #run}, on any thread. It may be dropped. */
+    public void tryRunBeside(Runnable work) {
+        if (!completions.trySubmit(work) && !applyWithStep) {
+            callbackPool.pool.offer(work);
+        }
+    }
+
+    /** Releases the memory permit of a request, and fails it. Each command of a run gets a task of its own. */
     public void fail(Request request, FlotillaException cause) {
+        Run run = request.future().run();
+        if (run != null) {
+            run.takeParts().forEach(part -> fail(part, cause));
+            return;
+        }
         request.future().releasePermit();
         run(() -> request.future().completeExceptionally(cause));
     }

@@ -6,8 +6,10 @@ import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
-import io.flotilla.codec.SessionEntry;
+import io.flotilla.codec.RunResults;
 import io.flotilla.config.Limits;
+import io.flotilla.model.internal.RunCommands;
+import io.flotilla.model.internal.SessionEntry;
 import io.flotilla.request.Futures;
 import io.flotilla.request.MessageLimits;
 import io.flotilla.request.Request;
@@ -15,8 +17,10 @@ import io.flotilla.request.RoutedRequest;
 import io.flotilla.request.SessionAttempt;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -43,11 +47,11 @@ final class ClientSession implements Session {
     private final long groupId;
     private final long id;
     private final long token;
-    /** Guards {@link #states}, {@link #lowest}, {@link #next}, {@link #queue} and {@link #returning}. */
-    private final Object lock = new Object();
+    /** Guards the fields up to {@link #order}. It is the order's own lock, so that a call joins only the last place. */
+    private final Object lock;
     /**
      * A ring with the state of each sequence number in {@code [lowest, next)}. Its length is a power of two. It starts
-     * small, because a host may have a session in every group.
+     * small, because a host may have a session in every group. The first command of a run holds the window for all.
      */
     private byte[] states = new byte[8];
 
@@ -58,6 +62,12 @@ final class ClientSession implements Session {
 
     /** The proposals that have found the session expired, and are not back in their pool's queue yet. */
     private @Nullable Set<SessionProposal> returning;
+
+    /** The command that was offered last, if later calls may be able to join it. */
+    private @Nullable Command joinable;
+
+    /** What the next run will probably need; see {@link RunCommands#length}. */
+    private int runLength;
 
     private final CommandOrder order;
     /** When the pool last used this session for a command. A race only leaves a slightly older time. */
@@ -73,6 +83,7 @@ final class ClientSession implements Session {
         this.id = id;
         this.token = token;
         this.order = new CommandOrder(requests, this::serveQueue);
+        this.lock = order;
         this.usedNs = requests.nowNs();
     }
 
@@ -146,16 +157,42 @@ final class ClientSession implements Session {
                 : encode(payload);
         synchronized (lock) {
             requireOpen(); // no command may start in a session that was dropped meanwhile
-            if ((!isNext && (queue != null || order.holdsCommands())) || !advanceWindow()) {
+            if (!mayStart(isNext)) {
                 return null;
             }
-            if (next - lowest == states.length) {
-                growRing();
-            }
-            states[slot(next)] = state;
-            SessionEntry.putSequence(entry, next++, lowest);
+            SessionEntry.putSequence(entry, takeSequence(state), lowest);
         }
         return entry;
+    }
+
+    private boolean mayStart(boolean isNext) {
+        return (isNext || (queue == null && !order.holdsCommands())) && advanceWindow();
+    }
+
+    private long takeSequence(byte state) {
+        if (next - lowest == states.length) {
+            growRing();
+        }
+        states[slot(next)] = state;
+        return next++;
+    }
+
+    /**
+     * Adds a copy of a command to the session's last attempt, if the thread that routes it has not taken that yet.
+     *
+     * @param isNext as for {@link #tryNewProposal}
+     */
+    boolean tryJoin(ManagedProposal call, byte[] payload, boolean isNext) {
+        if (joinable == null || payload.length > RunCommands.MAX_COMMAND_BYTES) {
+            return false; // without the lock, because a race only costs a run
+        }
+        synchronized (lock) {
+            if (joinable == null || closed || !mayStart(isNext) || !joinable.tryJoin(call, payload)) {
+                return false;
+            }
+            takeSequence(DONE);
+            return true;
+        }
     }
 
     private void requireOpen() {
@@ -282,9 +319,18 @@ final class ClientSession implements Session {
      * @return null if the call must wait, because the window is full or earlier calls wait
      */
     @Nullable
-    SessionProposal tryNewProposal(byte[] payload, boolean isNext, boolean isOrdered) {
+    SessionProposal tryNewProposal(ManagedProposal call, byte[] payload, boolean isNext) {
         byte[] entry = tryNewEntry(payload, IN_FLIGHT, isNext);
-        return entry == null ? null : isOrdered ? new OrderedCommand(entry) : new Command(entry, false);
+        if (entry == null) {
+            return null;
+        }
+        Command command = newCommand(entry, call);
+        command.call = payload.length <= RunCommands.MAX_COMMAND_BYTES ? call : null;
+        return command;
+    }
+
+    private Command newCommand(byte[] entry, ManagedProposal call) {
+        return call.isOrdered() ? new OrderedCommand(entry) : new Command(entry, false);
     }
 
     private CompletableFuture<ProposalResult> send(SessionProposal proposal, long timeoutNs) {
@@ -293,15 +339,22 @@ final class ClientSession implements Session {
     }
 
     private void setState(long sequence, byte state) {
-        Runnable serve;
+        Runnable serve = putState(sequence, state);
+        if (serve != null) {
+            serve.run();
+        }
+    }
+
+    /** Returns what serves the queue, if the window may have moved. */
+    private @Nullable Runnable putState(long sequence, byte state) {
         synchronized (lock) {
             if (sequence >= lowest && sequence < next) {
                 states[slot(sequence)] = state;
             }
-            serve = sequence == lowest ? queue : null;
-        }
-        if (serve != null) {
-            serve.run();
+            if (joinable != null && joinable.sequence() == sequence) {
+                joinable = null;
+            }
+            return sequence == lowest ? queue : null;
         }
     }
 
@@ -316,9 +369,20 @@ final class ClientSession implements Session {
         return (int) (sequence & (states.length - 1));
     }
 
-    /** A command that holds its sequence number until it ends. */
-    private class Command extends SessionProposal {
+    /**
+     * A command that holds its sequence number until it ends. If later calls join its first attempt, it only holds the
+     * window and the place for that run, and never ends itself.
+     */
+    private class Command extends SessionProposal implements JoinedCalls.Head {
         private final boolean prepared;
+
+        // These three are guarded by the session's lock.
+        /** The call, if others may join it. */
+        @Nullable
+        ManagedProposal call;
+
+        private @Nullable SessionAttempt firstAttempt;
+        private @Nullable JoinedCalls run;
 
         /** A prepared command may have been proposed before, here or elsewhere. */
         Command(byte[] entry, boolean prepared) {
@@ -328,6 +392,102 @@ final class ClientSession implements Session {
                     entry,
                     prepared ? Effect.POSSIBLE : Effect.NONE_YET);
             this.prepared = prepared;
+        }
+
+        @Override
+        final void offer(RoutedRequest<ProposalResult> request) {
+            SessionAttempt attempt = (SessionAttempt) request;
+            FlotillaException refusal;
+            synchronized (lock) {
+                refusal = tryOffer(attempt);
+                boolean mayBeJoined = refusal == null && call != null && !wasRepeated();
+                firstAttempt = mayBeJoined ? attempt : null;
+                joinable = mayBeJoined ? this : null;
+            }
+            if (refusal != null) {
+                attempt.reject(refusal);
+            }
+        }
+
+        @Nullable
+        FlotillaException tryOffer(SessionAttempt attempt) {
+            return requests.tryOffer(attempt);
+        }
+
+        final boolean tryJoin(ManagedProposal later, byte[] payload) {
+            SessionAttempt attempt = Objects.requireNonNull(firstAttempt);
+            ManagedProposal first = Objects.requireNonNull(call);
+            synchronized (attempt) {
+                if (attempt.isSealed() || sequence() + attempt.count() != next || !first.canBeJoinedBy(later)) {
+                    return false;
+                }
+                if (run == null) {
+                    RunCommands commands = RunCommands.startingWith(attempt.payload(), runLength);
+                    run = new JoinedCalls(attempt, commands, this, first);
+                }
+                return run.tryAdd(later, payload);
+            }
+        }
+
+        @Override
+        public final long attemptTimeoutNs(long timeoutNs) {
+            return Math.min(timeoutNs, firstAttemptNs(timeoutNs));
+        }
+
+        @Override
+        public final ClientSession session() {
+            return ClientSession.this;
+        }
+
+        @Override
+        public final @Nullable Runnable tryAdvance(RunResults results, boolean isLast) {
+            synchronized (lock) {
+                Runnable resume = tryAdvanceOrder(results, isLast);
+                if (resume == null || !isLast) {
+                    return resume;
+                }
+                Runnable serve = endRun();
+                return serve == null
+                        ? resume
+                        : () -> {
+                            resume.run();
+                            serve.run();
+                        };
+            }
+        }
+
+        private @Nullable Runnable endRun() {
+            runLength = Objects.requireNonNull(run).commands().length();
+            return putState(sequence(), DONE);
+        }
+
+        /** See {@link CommandOrder#tryAdvance}. */
+        @Nullable
+        Runnable tryAdvanceOrder(RunResults results, boolean isLast) {
+            return () -> {};
+        }
+
+        @Override
+        public final List<SessionAttempt> split(List<ManagedProposal> calls, List<byte[]> entries, long startNs) {
+            List<Command> commands = new ArrayList<>(calls.size());
+            List<SessionAttempt> attempts = new ArrayList<>(calls.size());
+            for (int i = 0; i < calls.size(); i++) {
+                commands.add(newCommand(entries.get(i), calls.get(i)));
+                attempts.add(calls.get(i).continueAlone(ClientSession.this, commands.getLast(), startNs));
+            }
+            synchronized (lock) {
+                // A queue is served when the first of these commands ends.
+                endRun();
+                byte state = splitOrder(commands, attempts) ? IN_FLIGHT : DONE;
+                commands.forEach(command -> putState(command.sequence(), state));
+                advanceWindow();
+            }
+            return attempts;
+        }
+
+        /** Gives the commands this run's place. Returns whether they must hold the window. */
+        boolean splitOrder(List<Command> commands, List<SessionAttempt> attempts) {
+            return true;
         }
 
         @Override
@@ -356,8 +516,24 @@ final class ClientSession implements Session {
         }
 
         @Override
-        void offer(RoutedRequest<ProposalResult> attempt) {
-            order.send(place, (SessionAttempt) attempt);
+        @Nullable
+        FlotillaException tryOffer(SessionAttempt attempt) {
+            return order.trySend(place, attempt);
+        }
+
+        @Override
+        @Nullable
+        Runnable tryAdvanceOrder(RunResults results, boolean isLast) {
+            return order.tryAdvance(place, results, isLast);
+        }
+
+        @Override
+        boolean splitOrder(List<Command> commands, List<SessionAttempt> attempts) {
+            order.split(
+                    place,
+                    commands.stream().map(each -> ((OrderedCommand) each).place).toList(),
+                    attempts);
+            return !order.isPassed(place);
         }
 
         @Override

@@ -2,6 +2,7 @@ package io.flotilla.host.calls;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.ProposalResult;
+import io.flotilla.codec.RunResults;
 import io.flotilla.request.CommandPath;
 import io.flotilla.request.SessionAttempt;
 import java.util.ArrayList;
@@ -41,7 +42,7 @@ final class CommandOrder {
         }
     }
 
-    /** A command's place in the order. Its fields are guarded by the order. */
+    /** The place of a command or a run in the order. Its fields are guarded by the order. */
     static final class Place {
         private final SessionProposal command;
         /** Null until the first attempt. */
@@ -112,20 +113,49 @@ final class CommandOrder {
         return place.isPassed;
     }
 
-    /** Offers an attempt under the lock, so that the order of the places is that of the router's queue. */
-    void send(Place place, SessionAttempt attempt) {
-        FlotillaException refusal;
-        synchronized (this) {
-            if (place.state == null) {
-                append(place);
-            }
-            attempt.setPath(path);
-            place.attempt = attempt;
-            setState(place, State.SENT);
-            refusal = requests.tryOffer(attempt);
+    /** Offers an attempt under the lock, so that the order of the places is that of the router's queue. Returns its refusal, or null. */
+    synchronized @Nullable FlotillaException trySend(Place place, SessionAttempt attempt) {
+        if (place.state == null) {
+            append(place);
         }
-        if (refusal != null) {
-            attempt.reject(refusal);
+        attempt.setPath(path);
+        place.attempt = attempt;
+        setState(place, State.SENT);
+        return requests.tryOffer(attempt);
+    }
+
+    /** Replaces the place of a run with those of its unanswered commands, which inherit all that is known about it. */
+    synchronized void split(Place run, List<Place> places, List<SessionAttempt> attempts) {
+        for (int i = 0; i < places.size(); i++) {
+            Place place = places.get(i);
+            SessionAttempt attempt = attempts.get(i);
+            attempt.sharePathOf(Objects.requireNonNull(run.attempt));
+            if (run.isPassed) {
+                attempt.onPassed();
+            }
+            place.attempt = attempt;
+            place.number = run.number;
+            place.isPassed = run.isPassed;
+            place.after = run.after;
+            place.before = run.before;
+            link(place, run.previous, run);
+            setState(place, State.SENT);
+        }
+        setState(run, State.ENDED);
+    }
+
+    private void link(Place place, @Nullable Place previous, @Nullable Place next) {
+        place.previous = previous;
+        place.next = next;
+        if (previous == null) {
+            first = place;
+        } else {
+            previous.next = place;
+        }
+        if (next == null) {
+            last = place;
+        } else {
+            next.previous = place;
         }
     }
 
@@ -135,13 +165,7 @@ final class CommandOrder {
         } else if (sent == 0) {
             path = new CommandPath();
         }
-        if (last == null) {
-            first = place;
-        } else {
-            last.next = place;
-        }
-        place.previous = last;
-        last = place;
+        link(place, last, null);
         place.number = ++calls;
     }
 
@@ -172,33 +196,65 @@ final class CommandOrder {
      * @param result null if the command has failed
      */
     boolean end(Place place, @Nullable ProposalResult result, boolean isApplied) {
-        List<SessionProposal> passed;
         boolean inOrder;
-        boolean mayRepeat;
-        boolean resumes;
-        long dueNs;
+        Runnable rest;
         synchronized (this) {
             if (place.state == State.ENDED) {
                 return true;
             }
-            passed = isApplied ? passEarlier(place) : List.of();
-            inOrder = result == null || tryRecordSuccess(place, new Position(result.term(), result.index()));
-            setState(place, State.ENDED);
-            mayRepeat = held > 0 && sent == 0;
-            dueNs = repeatAtNs;
-            resumes = recovering && held == 0 && ((isApplied && !place.isPassed) || sent == 0);
-            if (resumes) {
-                recovering = false;
+            List<SessionProposal> passed = isApplied ? passEarlier(place) : List.of();
+            Position entry = result == null ? null : new Position(result.term(), result.index());
+            inOrder = entry == null || fits(place, entry, entry);
+            if (entry != null && inOrder) {
+                recordSuccess(place, entry, entry);
             }
+            setState(place, State.ENDED);
+            rest = afterAnswer(place, isApplied, passed);
         }
-        passed.forEach(SessionProposal::onPassed);
-        if (resumes) {
-            onResumed.run();
-        }
-        if (mayRepeat) {
-            alarm.ringBy(dueNs);
-        }
+        rest.run();
         return inOrder;
+    }
+
+    /**
+     * Records the next results of a run, unless one is out of order.
+     *
+     * @return what the caller must run without the lock; null if nothing was recorded
+     */
+    synchronized @Nullable Runnable tryAdvance(Place run, RunResults results, boolean isLast) {
+        Position from = new Position(results.term(), results.firstIndex());
+        Position to = new Position(results.term(), results.firstIndex() + results.count() - 1);
+        if (!fits(run, from, to)) {
+            return null;
+        }
+        List<SessionProposal> passed = passEarlier(run);
+        recordSuccess(run, from, to);
+        run.after = to;
+        if (isLast) {
+            setState(run, State.ENDED);
+        }
+        return afterAnswer(run, true, passed);
+    }
+
+    /** Returns the work that an answer leaves for the time after the lock. */
+    private Runnable afterAnswer(Place place, boolean isApplied, List<SessionProposal> passed) {
+        boolean mayRepeat = held > 0 && sent == 0;
+        long dueNs = repeatAtNs;
+        boolean resumes = recovering && held == 0 && ((isApplied && !place.isPassed) || sent == 0);
+        if (resumes) {
+            recovering = false;
+        }
+        if (passed.isEmpty() && !resumes && !mayRepeat) {
+            return () -> {}; // allocates nothing
+        }
+        return () -> {
+            passed.forEach(SessionProposal::onPassed);
+            if (resumes) {
+                onResumed.run();
+            }
+            if (mayRepeat) {
+                alarm.ringBy(dueNs);
+            }
+        };
     }
 
     /** Returns the commands that an applied one is the first to pass. Answers mostly arrive in order, so none. */
@@ -221,22 +277,23 @@ final class CommandOrder {
         return place.isPassed ? place.after : place.number > floorNumber ? Position.START : floor;
     }
 
-    /** Returns false if the entry contradicts a reported success. Otherwise it bounds the other commands. */
-    private boolean tryRecordSuccess(Place place, Position entry) {
-        if (!lowerBound(place).isBefore(entry) || !entry.isBefore(place.before)) {
-            return false;
-        }
-        for (Place other = place.previous; other != null && entry.isBefore(other.before); other = other.previous) {
-            other.before = entry;
+    /** Returns false if the entries {@code from} to {@code to} contradict a reported success. */
+    private boolean fits(Place place, Position from, Position to) {
+        return lowerBound(place).isBefore(from) && to.isBefore(place.before);
+    }
+
+    /** Lets those entries bound the other commands. */
+    private void recordSuccess(Place place, Position from, Position to) {
+        for (Place other = place.previous; other != null && from.isBefore(other.before); other = other.previous) {
+            other.before = from;
         }
         for (Place other = place.next; other != null && other.isPassed; other = other.next) {
-            other.after = other.after.isBefore(entry) ? entry : other.after;
+            other.after = other.after.isBefore(to) ? to : other.after;
         }
-        if (!place.isPassed || floor.isBefore(entry)) {
-            floor = entry;
+        if (!place.isPassed || floor.isBefore(to)) {
+            floor = to;
             floorNumber = calls;
         }
-        return true;
     }
 
     private static boolean isAwaited(Place place) {

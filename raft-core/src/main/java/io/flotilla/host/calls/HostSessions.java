@@ -6,7 +6,6 @@ import io.flotilla.ProposalResult;
 import io.flotilla.client.ManagedSessions;
 import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
-import io.flotilla.request.CancellingFuture;
 import io.flotilla.request.Futures;
 import io.flotilla.request.MessageLimits;
 import io.flotilla.request.Request;
@@ -28,7 +27,8 @@ public final class HostSessions implements ManagedSessions {
      */
     private final SessionPool forPrepared;
 
-    private final boolean usesReserve;
+    private final ManagedProposal.Kind unordered;
+    private final ManagedProposal.Kind ordered;
 
     public HostSessions(RequestPort requests, SessionOpener calls) {
         this.requests = requests;
@@ -36,7 +36,9 @@ public final class HostSessions implements ManagedSessions {
         this.forProposals = new SessionPool(requests, opener, true);
         this.forOrdered = new SessionPool(requests, opener, true);
         this.forPrepared = new SessionPool(requests, opener, false);
-        this.usesReserve = false;
+        RunDeadlines runs = new RunDeadlines(requests);
+        this.unordered = new ManagedProposal.Kind(requests, forProposals, runs, false, false);
+        this.ordered = new ManagedProposal.Kind(requests, forOrdered, runs, true, false);
     }
 
     private HostSessions(HostSessions shared) {
@@ -45,7 +47,8 @@ public final class HostSessions implements ManagedSessions {
         this.forProposals = shared.forProposals;
         this.forOrdered = shared.forOrdered;
         this.forPrepared = shared.forPrepared;
-        this.usesReserve = true;
+        this.unordered = new ManagedProposal.Kind(requests, forProposals, shared.unordered.runs(), false, true);
+        this.ordered = shared.ordered;
     }
 
     @Override
@@ -63,24 +66,25 @@ public final class HostSessions implements ManagedSessions {
             long groupId, byte[] payload, Duration timeout, Duration leaderTimeout) {
         long timeoutNs = Request.timeoutNs(timeout);
         long reservedNs = Math.max(0, timeoutNs - Request.timeoutNs(leaderTimeout));
-        return propose(groupId, payload, timeoutNs, reservedNs, false);
+        return propose(groupId, payload, timeoutNs, reservedNs, unordered);
     }
 
     /** See {@link io.flotilla.GroupCaller#propose(long, byte[], Duration)}. */
     public CompletableFuture<ProposalResult> proposeInOrder(long groupId, byte[] payload, Duration timeout) {
-        return propose(groupId, payload, Request.timeoutNs(timeout), 0, true);
+        return propose(groupId, payload, Request.timeoutNs(timeout), 0, ordered);
     }
 
     private CompletableFuture<ProposalResult> propose(
-            long groupId, byte[] payload, long timeoutNs, long reservedNs, boolean isOrdered) {
-        int maxBytes =
-                isOrdered ? requests.limits().maxBytes() : requests.limits().maxSessionBytes();
+            long groupId, byte[] payload, long timeoutNs, long reservedNs, ManagedProposal.Kind kind) {
+        int maxBytes = kind.isOrdered()
+                ? requests.limits().maxBytes()
+                : requests.limits().maxSessionBytes();
         if (payload.length > maxBytes) {
             return requests.metrics()
                     .countRefusal(HostMetrics.Operation.PROPOSAL, MessageLimits.tooBig(payload.length, maxBytes));
         }
         long nowNs = requests.nowNs();
-        ManagedProposal proposal = new ManagedProposal(groupId, nowNs, nowNs + timeoutNs, reservedNs, isOrdered);
+        ManagedProposal proposal = new ManagedProposal(kind, groupId, nowNs, nowNs + timeoutNs, reservedNs);
         requests.metrics().countWhenDone(HostMetrics.Operation.PROPOSAL, proposal);
         proposal.submit(payload, nowNs, SessionPool.NO_TURN);
         return proposal;
@@ -151,139 +155,5 @@ public final class HostSessions implements ManagedSessions {
 
     private FlotillaException tooBig(byte[] payload) {
         return MessageLimits.tooBig(payload.length, requests.limits().maxSessionBytes());
-    }
-
-    /**
-     * A command that moves to a new session if its session expires, but only if none of its attempts can have been
-     * applied.
-     */
-    private final class ManagedProposal extends CancellingFuture<ProposalResult> {
-        private final long groupId;
-        private final long startNs;
-        private final long deadlineNs;
-        /** The last part of the timeout, which only serves to learn an unknown outcome. */
-        private final long reservedNs;
-
-        private final boolean isOrdered;
-
-        ManagedProposal(long groupId, long startNs, long deadlineNs, long reservedNs, boolean isOrdered) {
-            this.groupId = groupId;
-            this.startNs = startNs;
-            this.deadlineNs = deadlineNs;
-            this.reservedNs = reservedNs;
-            this.isOrdered = isOrdered;
-        }
-
-        private SessionPool pool() {
-            return isOrdered ? forOrdered : forProposals;
-        }
-
-        /**
-         * Proposes the command in the group's shared session. Does not retain {@code payload}.
-         *
-         * @param turn see {@link SessionPool#await}
-         */
-        void submit(byte[] payload, long nowNs, long turn) {
-            if (isDone()) {
-                return;
-            }
-            ClientSession open = pool().findForCall(groupId, nowNs);
-            SessionProposal proposal;
-            try {
-                proposal = open == null ? null : tryNewProposal(open, payload, false);
-                if (open == null || proposal == null) {
-                    await(requests.copyOf(groupId, payload), turn);
-                    return;
-                }
-            } catch (FlotillaException e) {
-                completeExceptionally(e);
-                return;
-            }
-            proposal.observe((result, failure) -> onEnded(open, proposal, result, failure));
-            var unused = proposal.start(deadlineNs - nowNs, nowNs);
-        }
-
-        private void await(byte[] payload, long turn) {
-            var timeout = new SessionPool.Timeout(startNs, deadlineNs, reservedNs);
-            pool().await(groupId, payload.length, timeout, turn, new SessionPool.User() {
-                @Override
-                public Runnable use(ClientSession session) {
-                    return sendInTurn(session, payload);
-                }
-
-                @Override
-                public void fail(FlotillaException failure) {
-                    completeExceptionally(failure);
-                }
-            });
-        }
-
-        /** See {@link SessionPool.User#use}. */
-        private Runnable sendInTurn(ClientSession session, byte[] payload) {
-            long nowNs = requests.nowNs();
-            // Under overload, every call would otherwise start just before its deadline, and none would end in time.
-            if (deadlineNs - nowNs < Math.min(2 * session.latencyNs(), (deadlineNs - startNs) / 2)) {
-                return () -> completeExceptionally(pool().timeoutError(groupId));
-            }
-            SessionProposal proposal;
-            try {
-                proposal = isDone() ? null : tryNewProposal(session, payload, true);
-            } catch (FlotillaException e) {
-                return () -> completeExceptionally(e);
-            }
-            if (proposal == null) {
-                return () -> submit(payload, nowNs, SessionPool.NO_TURN - 1);
-            }
-            CompletableFuture<ProposalResult> sent = proposal.start(deadlineNs - nowNs, nowNs);
-            return () -> {
-                var unused = sent.whenComplete((result, failure) -> {
-                    if (!proposal.wasRepeated()) { // an outage says nothing about the next calls
-                        session.addLatency(requests.nowNs() - nowNs);
-                    }
-                    onEnded(session, proposal, result, failure);
-                });
-            };
-        }
-
-        /** Returns null if the command must wait, for room in the window or for another session. */
-        private @Nullable SessionProposal tryNewProposal(ClientSession session, byte[] payload, boolean isNext) {
-            SessionProposal proposal;
-            try {
-                proposal = session.tryNewProposal(payload, isNext, isOrdered);
-            } catch (FlotillaException.SessionExpired e) {
-                return null; // another caller has just found the session expired
-            }
-            if (proposal != null) {
-                proposal.reserveForUnknownOutcome(reservedNs);
-                proposal.setUsesReserve(usesReserve);
-                session.onUsed(startNs);
-                setStep(proposal);
-            }
-            return proposal;
-        }
-
-        private void onEnded(
-                ClientSession session,
-                SessionProposal proposal,
-                @Nullable ProposalResult result,
-                @Nullable Throwable failure) {
-            if (failure instanceof FlotillaException.GroupDestroyed) {
-                pool().discard(groupId, session.id());
-            }
-            if (failure == null) {
-                complete(result);
-            } else if (failure instanceof FlotillaException.SessionExpired) {
-                boolean moves = proposal.mayChangeSession();
-                if (moves) {
-                    submit(proposal.command(), requests.nowNs(), proposal.sequence());
-                }
-                session.onReturned(proposal);
-                if (!moves) {
-                    completeExceptionally(failure);
-                }
-            } else {
-                completeExceptionally(failure);
-            }
-        }
     }
 }

@@ -52,11 +52,16 @@ public abstract class RetriedRequest<T extends @Nullable Object> extends RetryLo
 
     @Override
     protected final void attempt(long timeoutNs, long nowNs) {
+        offer(nextAttempt(timeoutNs, nowNs));
+    }
+
+    /** Returns the next attempt, whose end this object observes. */
+    final RoutedRequest<T> nextAttempt(long timeoutNs, long nowNs) {
         mayHaveRunEarlier = effect == Effect.POSSIBLE;
         RoutedRequest<T> attempt = newAttempt(timeoutNs);
         attempt.setSpareNs(spareNs(timeoutNs, nowNs));
         attempt.observe(this);
-        offer(attempt);
+        return attempt;
     }
 
     void offer(RoutedRequest<T> attempt) {

@@ -71,10 +71,20 @@ public abstract class RetryLoop<T extends @Nullable Object> extends CallerFuture
     /** As {@link #start(long)}, for a caller that has just read the clock. */
     final CompletableFuture<T> start(long timeoutNs, long nowNs) {
 
-        deadlineNs = nowNs + timeoutNs;
-        attemptNs = hasLongAttempts() ? timeoutNs : requests.attemptTimeoutNs();
-        attempt(Math.min(attemptNs, timeoutNs), nowNs);
+        attempt(begin(timeoutNs, nowNs), nowNs);
         return this;
+    }
+
+    /** Sets the deadline, and returns the timeout of the first attempt. */
+    final long begin(long timeoutNs, long nowNs) {
+        deadlineNs = nowNs + timeoutNs;
+        attemptNs = firstAttemptNs(timeoutNs);
+        return Math.min(attemptNs, timeoutNs);
+    }
+
+    /** The limit on the first attempt of a call with this timeout. */
+    final long firstAttemptNs(long timeoutNs) {
+        return hasLongAttempts() ? timeoutNs : requests.attemptTimeoutNs();
     }
 
     /** The time that remains after an attempt that starts now. */

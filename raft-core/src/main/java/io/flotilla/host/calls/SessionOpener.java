@@ -1,7 +1,7 @@
 package io.flotilla.host.calls;
 
 import io.flotilla.client.Session;
-import io.flotilla.codec.SessionEntry;
+import io.flotilla.model.internal.SessionEntry;
 import io.flotilla.request.Futures;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

@@ -110,7 +110,7 @@ final class SessionPool {
 
     private final RequestPort requests;
     private final SessionOpener opener;
-    /** See {@link io.flotilla.codec.SessionEntry#newToken}. */
+    /** See {@link io.flotilla.model.internal.SessionEntry#newToken}. */
     private final boolean isManaged;
 
     private final Alarm alarm;

@@ -3,8 +3,8 @@ package io.flotilla.host.calls;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
-import io.flotilla.codec.SessionEntry;
 import io.flotilla.engine.flow.Timings;
+import io.flotilla.model.internal.SessionEntry;
 import io.flotilla.request.SessionAttempt;
 import java.util.Arrays;
 
@@ -75,6 +75,13 @@ public class SessionProposal extends RetriedRequest<ProposalResult> {
 
     private boolean isLarge() {
         return Timings.transferAllowanceNs(entry.length) > 0;
+    }
+
+    /** Starts the proposal with an attempt that is part of a run, and so is not offered. Returns that attempt. */
+    final SessionAttempt startInRun(long timeoutNs, long startNs) {
+        SessionAttempt part = (SessionAttempt) nextAttempt(begin(timeoutNs, startNs), startNs);
+        part.start(startNs);
+        return part;
     }
 
     final long sequence() {

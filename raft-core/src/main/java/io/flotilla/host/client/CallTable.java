@@ -2,14 +2,18 @@ package io.flotilla.host.client;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.codec.HostResponse;
+import io.flotilla.codec.RunCodec;
 import io.flotilla.engine.runtime.TaskLoop;
 import io.flotilla.host.calls.HostService;
+import io.flotilla.model.internal.RunCommands;
 import io.flotilla.request.HostCallRequest;
 import io.flotilla.request.MemoryLimit;
+import io.flotilla.request.Run;
 import io.flotilla.request.SessionAttempt;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -42,8 +46,14 @@ final class CallTable {
 
     /** Starts the timeout of a call. */
     void add(RemoteCall call, long nowNs) {
-        call.id = ++nextId;
-        call.deadlineNs = nowNs + call.request.timeoutNs();
+        nextId += RunCommands.MAX_COUNT; // the parts of a run take the ids in between
+        call.id = nextId;
+        call.request.start(nowNs);
+        watch(call, nowNs);
+    }
+
+    private void watch(RemoteCall call, long nowNs) {
+        call.deadlineNs = call.request.deadlineNs();
         calls.add(call);
         if (check == null || call.deadlineNs + MIN_CHECK_MS * 1_000_000 - check.deadlineNs() < 0) {
             scheduleCheck(call.deadlineNs - nowNs);
@@ -69,14 +79,61 @@ final class CallTable {
     }
 
     void succeed(RemoteCall call, HostResponse.ProposeOk response) {
+        onProgress(call);
+        end(call, () -> call.answer(response));
+    }
+
+    /** Passes on some results of a run. */
+    void succeed(RemoteCall call, Run run, HostResponse.RunOk response) {
+        onProgress(call);
+        Executor deliver = task -> {
+            removeIfDone(call); // first, because a callback may need the memory
+            runCallback(task);
+        };
+        Executor helpers = client.config.completionExecutor() == null ? null : this::runCallback;
+        run.onResults(RunCodec.position(response.requestId()), response.results(), deliver, helpers);
+        removeIfDone(call);
+    }
+
+    private static void onProgress(RemoteCall call) {
         MemoryLimit limit = call.request.permit();
         if (limit != null) {
             limit.onProgress();
         }
-        end(call, () -> call.answer(response));
+    }
+
+    /** Makes a command of a run a call of its own, on the same connection. Returns null if it has ended. */
+    @Nullable
+    RemoteCall takePart(RemoteCall whole, Run run, int position) {
+        SessionAttempt attempt = run.takePart(position);
+        RemoteCall part = attempt == null ? null : whole.part(attempt, position);
+        if (part != null) {
+            watch(part, client.nowNs());
+            Objects.requireNonNull(whole.connection).addPart(part);
+            Route route = Objects.requireNonNull(whole.route);
+            route.sentBytes += part.weight();
+            RemoteCall last = route.lastCommand;
+            route.lastCommand = last != null && last.id >= whole.id && last.id <= part.id ? part : last;
+        }
+        removeIfDone(whole);
+        return part;
+    }
+
+    private void removeIfDone(RemoteCall whole) {
+        if (whole.request.isDone()) {
+            tryRemove(whole);
+        }
     }
 
     void fail(RemoteCall call, FlotillaException cause) {
+        if (call.request.run() instanceof Run run) {
+            List<SessionAttempt> parts = run.takeParts();
+            tryRemove(call);
+            parts.forEach(SessionAttempt::releasePermit);
+            parts.forEach(part -> part.onFailed(cause));
+            parts.forEach(part -> runCallback(() -> part.completeExceptionally(cause)));
+            return;
+        }
         if (call.request instanceof SessionAttempt attempt) {
             attempt.onFailed(cause);
         }
@@ -111,12 +168,19 @@ final class CallTable {
         completion.run();
     }
 
+    private boolean tryRemove(RemoteCall call) {
+        boolean isRemoved = calls.remove(call);
+        if (isRemoved) {
+            detach(call);
+            call.request.releasePermit();
+        }
+        return isRemoved;
+    }
+
     private void end(RemoteCall call, Runnable completion) {
-        if (!calls.remove(call)) {
+        if (!tryRemove(call)) {
             return;
         }
-        detach(call);
-        call.request.releasePermit();
         if (call.kind == RemoteCall.Kind.INTERNAL) {
             completion.run();
         } else {

@@ -4,6 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.HostResponse;
 import io.flotilla.codec.LogFetch;
+import io.flotilla.codec.RunCodec;
 import io.flotilla.engine.routing.ForwardedFailure;
 import io.flotilla.engine.routing.PieceBuffer;
 import io.flotilla.engine.routing.RoutingErrors;
@@ -14,6 +15,7 @@ import io.flotilla.host.calls.RetryRules;
 import io.flotilla.request.HostCallRequest;
 import io.flotilla.request.MemoryLimit;
 import io.flotilla.request.RequestMemory;
+import io.flotilla.request.Run;
 import io.flotilla.request.SessionAttempt;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -25,6 +27,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -112,7 +115,7 @@ final class ClientRouter implements ServerConnection.Events {
     public void onResponse(ServerConnection connection, RemoteCall call, HostResponse response) {
         Route route = call.route;
         FlotillaException failure = null;
-        if (response instanceof HostResponse.ProposeOk ok) {
+        if (response instanceof HostResponse.ProposeOk ok && call.request.run() == null) {
             calls.succeed(call, ok);
         } else if (response instanceof HostResponse.ResultPiece piece) {
             onPiece(connection, call, piece);
@@ -139,6 +142,24 @@ final class ClientRouter implements ServerConnection.Events {
         if (route != null) {
             routes.onAnswered(route, failure);
         }
+    }
+
+    @Override
+    public void onResponse(ServerConnection connection, RemoteCall call, Run run, HostResponse response) {
+        if (response instanceof HostResponse.RunOk ok) {
+            calls.succeed(call, run, ok);
+            routes.onAnswered(Objects.requireNonNull(call.route), null);
+        } else if (calls.takePart(call, run, RunCodec.position(response.requestId())) instanceof RemoteCall part) {
+            onResponse(connection, part, response);
+        }
+    }
+
+    @Override
+    public List<RemoteCall> split(RemoteCall call, Run run) {
+        return IntStream.range(0, run.count())
+                .mapToObj(position -> calls.takePart(call, run, position))
+                .filter(Objects::nonNull)
+                .toList();
     }
 
     @Override

@@ -8,12 +8,15 @@ import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostRequest.RequestPiece.Content;
 import io.flotilla.codec.HostResponse;
 import io.flotilla.codec.Piece;
+import io.flotilla.codec.RunCodec;
 import io.flotilla.engine.routing.PieceBuffer;
 import io.flotilla.model.internal.EntryKind;
 import io.flotilla.request.GroupCallRequest;
 import io.flotilla.request.HostCallRequest;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.RoutedRequest;
+import io.flotilla.request.Run;
+import io.flotilla.request.SessionAttempt;
 import org.jspecify.annotations.Nullable;
 
 /** A proposal, a query or a host call, from its submission to its end. */
@@ -84,7 +87,29 @@ final class RemoteCall {
 
     /** The bytes that the call counts against the window of its connection. */
     long weight() {
-        return (long) payload().length + ClientProtocol.REQUEST_OVERHEAD_BYTES;
+        return request.run() instanceof Run run
+                ? ClientProtocol.weight(run.commands())
+                : (long) payload().length + ClientProtocol.REQUEST_OVERHEAD_BYTES;
+    }
+
+    /** More than the bytes that the call adds to a frame. */
+    long frameBytes() {
+        return request.run() instanceof Run run
+                ? run.commands().length() + (long) ClientProtocol.REQUEST_OVERHEAD_BYTES
+                : weight();
+    }
+
+    /** Returns the call for a part of this run, which has come as far as the run. */
+    RemoteCall part(SessionAttempt attempt, int position) {
+        RemoteCall part = new RemoteCall(attempt, kind, groupId);
+        part.id = id + position;
+        part.requestId = RunCodec.commandId(requestId, position);
+        part.route = route;
+        part.generation = generation;
+        part.leader = leader;
+        part.leaderOnly = leaderOnly;
+        part.sent = sent;
+        return part;
     }
 
     boolean needsPieces() {
@@ -103,7 +128,9 @@ final class RemoteCall {
     /** Returns the whole request, which then counts as sent. */
     HostRequest takeMessage(long nowNs) {
         sent = true;
-        if (request instanceof Proposal proposal) {
+        if (request.run() instanceof Run run) {
+            return new HostRequest.ProposeRun(requestId, groupId, routing(), timeoutMs(nowNs), run.commands(), false);
+        } else if (request instanceof Proposal proposal) {
             return new HostRequest.Propose(requestId, groupId, routing(), timeoutMs(nowNs), payload(), proposal.kind());
         }
         return request instanceof HostCallRequest call

@@ -5,7 +5,6 @@ import io.flotilla.ClientAccess.Operation;
 import io.flotilla.ClientAccess.Role;
 import io.flotilla.FlotillaException;
 import io.flotilla.HostMetrics;
-import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
 import io.flotilla.codec.ClientProtocol;
 import io.flotilla.codec.GroupCall;
@@ -16,23 +15,28 @@ import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostRequest.RequestPiece.Content;
 import io.flotilla.codec.HostResponse;
 import io.flotilla.codec.LogFetch;
-import io.flotilla.codec.SessionEntry;
 import io.flotilla.config.Limits;
 import io.flotilla.host.calls.ClientServices;
 import io.flotilla.host.calls.HostService;
 import io.flotilla.model.internal.EntryKind;
 import io.flotilla.model.internal.HostIds;
+import io.flotilla.model.internal.SessionEntry;
 import io.flotilla.placement.Placement;
 import io.flotilla.request.Futures;
 import io.flotilla.request.GroupCallRequest;
 import io.flotilla.request.MessageLimits;
 import io.flotilla.request.Proposal;
+import io.flotilla.request.Run;
+import io.flotilla.request.ServedRun;
+import io.flotilla.request.SessionAttempt;
 import io.flotilla.spi.BadFrameException;
 import io.flotilla.spi.HandshakeRefusedException;
 import io.flotilla.spi.HandshakeRefusedException.Reason;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -56,6 +60,14 @@ final class ClientRequests {
         void succeed(HostResponse.ProposeOk response);
 
         void fail(FlotillaException cause);
+
+        /** For a run, in place of the two methods above: the outcome of some of its commands. */
+        void succeedPart(HostResponse response);
+
+        void failPart(long requestId, FlotillaException cause);
+
+        /** Called once for such a run, just before its last outcome. */
+        void end();
 
         /** Whether the connection is still open. */
         boolean isAwaited();
@@ -116,11 +128,17 @@ final class ClientRequests {
     }
 
     /**
-     * The size of an allowed request's payload.
+     * What an allowed request counts against the memory of its connection.
      *
      * @throws BadFrameException for a request that only peers may send
      */
-    static int payloadBytes(HostRequest request) throws BadFrameException {
+    static long weight(HostRequest request) throws BadFrameException {
+        return request instanceof HostRequest.ProposeRun run
+                ? ClientProtocol.weight(run.commands())
+                : payloadBytes(request) + (long) ClientProtocol.REQUEST_OVERHEAD_BYTES;
+    }
+
+    private static int payloadBytes(HostRequest request) throws BadFrameException {
         if (request instanceof HostRequest.Propose propose) {
             return propose.payload().length;
         } else if (request instanceof HostRequest.CallGroup call && call.call() instanceof GroupCall.Query query) {
@@ -136,7 +154,7 @@ final class ClientRequests {
     static boolean mayHaveEffect(HostRequest request) {
         return request instanceof HostRequest.CallHost call
                 ? !READING_SERVICES.contains(call.service())
-                : request instanceof HostRequest.Propose;
+                : request instanceof HostRequest.Propose || request instanceof HostRequest.ProposeRun;
     }
 
     /** The error for a command or query that is too large; null if it is not. */
@@ -154,11 +172,13 @@ final class ClientRequests {
         return isMisdirected(request) ? new FlotillaException.NoLeader(request.groupId()) : ClientResponses.busy();
     }
 
-    /** Starts a request that {@link #payloadBytes} has accepted. */
+    /** Starts a request that {@link #weight} has accepted. */
     void serve(String client, HostRequest request, Reply reply) {
         try {
             if (request instanceof HostRequest.Propose propose) {
                 propose(client, propose, reply);
+            } else if (request instanceof HostRequest.ProposeRun run) {
+                propose(client, run, reply);
             } else if (request instanceof HostRequest.CallGroup call) {
                 read(client, call, reply);
             } else {
@@ -191,23 +211,51 @@ final class ClientRequests {
         }
         requireRightServer(request);
         Proposal proposal = inSession && operation == SessionEntry.COMMAND && !ClientProtocol.isLeaderOnly(request)
-                ? relayPaths.newAttempt(groupId, payload, timeoutNs(request))
+                ? relayPaths.newAttempt(groupId, payload, 1, timeoutNs(request))
                 : new Proposal(groupId, request.kind(), payload, timeoutNs(request), routing(request), 0);
         proposal.markForRemoteCaller();
         host.requests().metrics().countWhenDone(HostMetrics.Operation.PROPOSAL, proposal);
         long requestId = request.requestId();
-        replyWhenDone(proposal, reply, result -> response(requestId, result));
+        replyWhenDone(
+                proposal,
+                reply,
+                result -> ProposalReplies.response(host.requests().limits(), requestId, result));
         host.requests().offer(proposal);
     }
 
-    private HostResponse.ProposeOk response(long requestId, ProposalResult result) {
-        byte[] data = result.data();
-        FlotillaException refusal =
-                data == null ? null : host.requests().limits().resultRefusal(result.index(), data.length);
-        if (refusal != null) {
-            throw refusal;
+    /** Checks each command. If a check or a limit refuses the run, its commands are served one by one. */
+    private void propose(String client, HostRequest.ProposeRun request, Reply reply) {
+        long groupId = request.groupId();
+        Map<Integer, FlotillaException> refusals = new TreeMap<>();
+        List<ByteBuffer> commands = request.commands().views();
+        for (int i = 0; i < commands.size(); i++) {
+            try {
+                checkForGroup(client, Operation.PROPOSE, groupId, commands.get(i));
+            } catch (FlotillaException e) {
+                refusals.put(i, e);
+            }
         }
-        return new HostResponse.ProposeOk(requestId, result.index(), result.term(), result.value(), data);
+        if (refusals.isEmpty()) {
+            requireRightServer(request);
+        }
+        byte[] first = request.commands().entries(0, 1).getFirst();
+        SessionAttempt attempt = ClientProtocol.isLeaderOnly(request)
+                ? new SessionAttempt(groupId, first, timeoutNs(request), Routing.LOCAL_ONLY)
+                : relayPaths.newAttempt(groupId, first, commands.size(), timeoutNs(request));
+        Run run = ServedRun.attach(attempt, request, new ProposalReplies(host.requests(), reply));
+        if (refusals.isEmpty() && host.requests().tryOffer(attempt) == null) {
+            return;
+        }
+        List<SessionAttempt> parts = run.takeParts();
+        for (int i = 0; i < parts.size(); i++) {
+            if (refusals.get(i) instanceof FlotillaException refusal) {
+                parts.get(i).refuseAlone(refusal);
+            } else if (isMisdirected(request)) {
+                parts.get(i).reject(new FlotillaException.NoLeader(groupId));
+            } else {
+                host.requests().offer(parts.get(i));
+            }
+        }
     }
 
     private void read(String client, HostRequest.CallGroup request, Reply reply) {

@@ -5,6 +5,7 @@ import io.flotilla.codec.ClientProtocol;
 import io.flotilla.codec.FrameWriter;
 import io.flotilla.codec.HostResponse;
 import io.flotilla.codec.Piece;
+import io.flotilla.codec.RequestCodec;
 import io.flotilla.config.Limits;
 import io.flotilla.engine.routing.ForwardedFailure;
 import io.flotilla.request.ResultBudget;
@@ -52,7 +53,12 @@ final class ClientResponses {
                 "the server's memory for this connection, or for all clients, is in use; back off");
     }
 
-    void add(HostResponse.ProposeOk ok, boolean mayHaveEffect) {
+    /** @param response a {@link HostResponse.ProposeOk}, or the small results of a run */
+    void add(HostResponse response, boolean mayHaveEffect) {
+        if (!(response instanceof HostResponse.ProposeOk ok)) {
+            addUnconditionally(response);
+            return;
+        }
         int length = resultBytes(ok);
         if (length <= SMALL_RESULT_BYTES) {
             addUnconditionally(ok);
@@ -161,6 +167,8 @@ final class ClientResponses {
         return (long) OVERHEAD_BYTES
                 + (response instanceof HostResponse.Failed failed
                         ? failed.message().length()
-                        : resultBytes((HostResponse.ProposeOk) response));
+                        : response instanceof HostResponse.RunOk run
+                                ? RequestCodec.length(run)
+                                : resultBytes((HostResponse.ProposeOk) response));
     }
 }

@@ -106,6 +106,11 @@ final class GatewayConnection implements ClientChannel.Listener {
         @Override
         public void succeed(HostResponse.ProposeOk response) {
             end();
+            succeedPart(response);
+        }
+
+        @Override
+        public void succeedPart(HostResponse response) {
             responses.add(response, mayHaveEffect);
             HeldWakes.run(wake, wakeSoon);
         }
@@ -113,7 +118,12 @@ final class GatewayConnection implements ClientChannel.Listener {
         @Override
         public void fail(FlotillaException cause) {
             end();
-            responses.refuse(requestId, cause);
+            failPart(requestId, cause);
+        }
+
+        @Override
+        public void failPart(long commandId, FlotillaException cause) {
+            responses.refuse(commandId, cause);
             schedule();
         }
 
@@ -133,7 +143,8 @@ final class GatewayConnection implements ClientChannel.Listener {
             }
         }
 
-        private void end() {
+        @Override
+        public void end() {
             memory.release(bytes);
             if (abandonable) {
                 synchronized (onAbandoned) {
@@ -305,7 +316,7 @@ final class GatewayConnection implements ClientChannel.Listener {
             onPiece(name, piece);
             return;
         }
-        long bytes = ClientRequests.payloadBytes(request) + (long) ClientProtocol.REQUEST_OVERHEAD_BYTES;
+        long bytes = ClientRequests.weight(request);
         if (memory.tryAcquire(bytes)) {
             start(name, request, bytes);
         } else {

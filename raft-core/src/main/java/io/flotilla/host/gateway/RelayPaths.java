@@ -1,6 +1,6 @@
 package io.flotilla.host.gateway;
 
-import io.flotilla.codec.SessionEntry;
+import io.flotilla.model.internal.SessionEntry;
 import io.flotilla.request.CommandPath;
 import io.flotilla.request.Futures;
 import io.flotilla.request.SessionAttempt;
@@ -52,13 +52,13 @@ final class RelayPaths {
     /** The least recently used comes first. */
     private final LinkedHashMap<Session, Newest> sessions = new LinkedHashMap<>();
 
-    /** Returns the attempt for a session command that has just arrived. */
-    SessionAttempt newAttempt(long groupId, byte[] entry, long timeoutNs) {
+    /** Returns the attempt for a session command that has just arrived, or for the run of {@code count} that it starts. */
+    SessionAttempt newAttempt(long groupId, byte[] entry, int count, long timeoutNs) {
         Session session = new Session(groupId, SessionEntry.sessionId(entry, 0), SessionEntry.token(entry, 0));
         long sequence = SessionEntry.sequence(entry, 0);
         Newest before = sessions.get(session);
-        Newest newest =
-                new Newest(sequence, before != null && before.binds(sequence) ? before.path : new CommandPath());
+        Newest newest = new Newest(
+                sequence + count - 1, before != null && before.binds(sequence) ? before.path : new CommandPath());
         sessions.putLast(session, newest);
         if (sessions.size() > MAX_SESSIONS) {
             sessions.pollFirstEntry();
@@ -66,7 +66,7 @@ final class RelayPaths {
         SessionAttempt attempt = SessionAttempt.relayed(groupId, entry, timeoutNs, newest.path);
         var unused = attempt.whenComplete((result, cause) -> {
             if (cause == null) {
-                newest.isApplied = true;
+                newest.isApplied = result != null; // a run that was split has none
             } else {
                 attempt.onFailed(Futures.toFlotillaException(cause)); // also for a refusal before it was routed
             }

@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNullElse;
 
 import io.flotilla.LogOutline;
 import io.flotilla.codec.RecordCodec;
-import io.flotilla.codec.SessionEntry;
 import io.flotilla.codec.StoredRecord;
 import io.flotilla.engine.identity.HostIdentity;
 import io.flotilla.engine.identity.RecordKeys;
@@ -16,6 +15,7 @@ import io.flotilla.model.LogWrite;
 import io.flotilla.model.TermRuns;
 import io.flotilla.model.internal.EntryCursor;
 import io.flotilla.model.internal.EntryKind;
+import io.flotilla.model.internal.SessionEntry;
 import io.flotilla.raft.Repair;
 import io.flotilla.rsm.SessionTable;
 import io.flotilla.snapshot.SnapshotReader;

@@ -4,6 +4,7 @@ import io.flotilla.GroupInfo;
 import io.flotilla.ReplicaRole;
 import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.host.monitor.HostStatus;
+import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.internal.KnownStores;
@@ -28,7 +29,7 @@ import java.util.TreeSet;
 
 /**
  * What one host reports about its replicas. The report is fetched in pages. A page has the {@link #acceptsLeaders}
- * flag, then rows that each start with the byte 1, then the byte 0, and a flag for whether more pages follow. The last
+ * flag, then rows that each start with the byte 1, or 2 for a group with {@link GroupFeatures#RUNS}, then the byte 0, and a flag for whether more pages follow. The last
  * page ends with the host's problems. Then come the host's application version and the highest that one of its groups
  * requires, unless both are 0 and nothing follows. The flags {@link #slow} and {@link #lowSpace} and the {@link
  * #damagedGroups} follow, as far as one of them is set.
@@ -39,6 +40,8 @@ final class HostReport {
 
     private static final int MAX_PROBLEM_CHARS = 200;
     private static final int MAX_DAMAGED_GROUPS = 16_384;
+    /** Release 0.13 takes any byte but 0 for the start of a row. */
+    private static final int ROW_WITH_RUNS = 2;
 
     /** A member, as the reporting replica sees it. */
     record Peer(long replicaId, String hostId, MemberRole role, MemberRole target, boolean lost) {}
@@ -50,7 +53,8 @@ final class HostReport {
             long membershipIndex,
             long commitIndex,
             long appliedIndex,
-            List<Peer> members) {}
+            List<Peer> members,
+            boolean hasRuns) {}
 
     /** The host's replicas, by group id. */
     final TreeMap<Long, Row> rows = new TreeMap<>();
@@ -92,7 +96,7 @@ final class HostReport {
             ReplicaHandle handle = host.replicas().next(firstGroup, true);
             while (handle != null && out.size() < pageBytes) {
                 if (!handle.isRemoved()) {
-                    out.writeBoolean(true);
+                    out.writeByte(handle.membership().features().supports(GroupFeatures.RUNS) ? ROW_WITH_RUNS : 1);
                     writeRow(out, handle.info(), host.network().incarnations(), stores);
                 }
                 handle = host.replicas().next(handle.config().groupId(), false);
@@ -269,7 +273,7 @@ final class HostReport {
         int before = rows.size();
         try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(page))) {
             acceptsLeaders = in.readBoolean();
-            while (in.readBoolean()) {
+            for (int start = in.readByte(); start != 0; start = in.readByte()) {
                 List<Peer> members = new ArrayList<>();
                 rows.put(
                         in.readLong(),
@@ -280,7 +284,8 @@ final class HostReport {
                                 in.readLong(),
                                 in.readLong(),
                                 in.readLong(),
-                                members));
+                                members,
+                                start == ROW_WITH_RUNS));
                 for (int left = in.readByte(); left > 0; left--) {
                     members.add(new Peer(
                             in.readLong(),

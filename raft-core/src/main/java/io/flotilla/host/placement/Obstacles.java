@@ -109,7 +109,13 @@ final class Obstacles {
                     replica.damage()));
         }
         return new ClusterView.Group(
-                group.groupId(), group.leader(), group.term(), group.membershipIndex(), group.commitIndex(), members);
+                group.groupId(),
+                group.leader(),
+                group.term(),
+                group.membershipIndex(),
+                group.commitIndex(),
+                members,
+                group.unfitHosts());
     }
 
     private static boolean isChangeable(ClusterView.Group group, PlacementConfig config) {

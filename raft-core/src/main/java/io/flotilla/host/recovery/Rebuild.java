@@ -9,6 +9,7 @@ import io.flotilla.config.GroupConfig;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.host.calls.Deadline;
 import io.flotilla.host.replicas.ReplicaCatalog;
+import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
@@ -234,6 +235,13 @@ final class Rebuild {
                             required, host.network().applicationVersion()));
         }
         ReplicaHandle handle = host.replicas().member(old.groupId());
+        if (handle != null
+                && handle.membership().features().supports(GroupFeatures.RUNS)
+                && host.network().incarnations().lacksRuns(host.network().hostId())) {
+            throw new FlotillaException.Unsupported(
+                    old + " cannot be rebuilt, because its log has the format of release"
+                            + " 0.14; restart this host without its setting that allows a rollback");
+        }
         if (handle != null && handle.isStuck()) {
             // The successor starts only when the old state machine is released, so the group would lack a member until
             // then.

@@ -94,17 +94,23 @@ public final class EntryBlockBuilder {
     }
 
     static EntryBlock withHeader(byte[] bytes, long firstIndex, int count, long term, long groupUid) {
-        int size = bytes.length - EntryBlock.HEADER_LENGTH;
+        return withHeader(
+                bytes, bytes.length, bytes.length - EntryBlock.HEADER_LENGTH, firstIndex, count, term, groupUid);
+    }
+
+    /** @param size the uncompressed length of the entries */
+    static EntryBlock withHeader(
+            byte[] bytes, int length, int size, long firstIndex, int count, long term, long groupUid) {
         ByteView buffer = new ByteView(bytes);
         buffer.putByte(EntryBlock.VERSION_OFFSET, (byte) EntryBlock.VERSION);
-        buffer.putInt(EntryBlock.LENGTH_OFFSET, bytes.length, LE);
+        buffer.putInt(EntryBlock.LENGTH_OFFSET, length, LE);
         buffer.putInt(EntryBlock.UNCOMPRESSED_LENGTH_OFFSET, size, LE);
         buffer.putInt(EntryBlock.ENTRY_COUNT_OFFSET, count, LE);
         buffer.putLong(EntryBlock.FIRST_INDEX_OFFSET, firstIndex, LE);
         buffer.putLong(EntryBlock.TERM_OFFSET, term, LE);
 
-        buffer.putInt(EntryBlock.CRC_OFFSET, EntryBlock.checksum(bytes, 0, bytes.length, groupUid), LE);
-        return EntryBlock.unchecked(bytes, count, firstIndex, term);
+        buffer.putInt(EntryBlock.CRC_OFFSET, EntryBlock.checksum(bytes, 0, length, groupUid), LE);
+        return EntryBlock.unchecked(bytes, length, count, firstIndex, term);
     }
 
     private int beginEntry(byte kind, int payloadLength) {

@@ -19,13 +19,13 @@ public final class EntryCursor {
     private int payloadLength;
     private byte kind;
 
-    /** Positions the cursor before the first entry of {@code block}; see {@link EntryBlock#decompress}. */
+    /** Positions the cursor before the first entry of {@code block}; see {@link EntryBlock#decompress}. The payloads of a packed block lack their session header. */
     public void wrap(EntryBlock block) {
-        if (block.isCompressed()) {
+        if (block.isCompressed() && !block.isPacked()) {
             throw new IllegalArgumentException(block + " is compressed; decompress it first");
         }
         buffer.wrap(block.bytes());
-        position = block.offset() + EntryBlock.HEADER_LENGTH;
+        position = block.offset() + (block.isPacked() ? PackedBlocks.ENTRIES_OFFSET : EntryBlock.HEADER_LENGTH);
         end = block.offset() + block.length();
         index = block.firstIndex() - 1;
         payloadLength = 0;

@@ -101,7 +101,7 @@ public final class LargeCommand {
                 tail,
                 "ends a command of " + length + " bytes, but its parts have " + offset);
         wrap(joined).putInt(EntryBlock.UNCOMPRESSED_LENGTH_OFFSET, joined.length - EntryBlock.HEADER_LENGTH);
-        return EntryBlock.unchecked(joined, 1, tail.firstIndex(), tail.term());
+        return EntryBlock.unchecked(joined, joined.length, 1, tail.firstIndex(), tail.term());
     }
 
     /**

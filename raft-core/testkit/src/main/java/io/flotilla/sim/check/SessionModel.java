@@ -1,8 +1,8 @@
 package io.flotilla.sim.check;
 
 import io.flotilla.buffer.ByteView;
-import io.flotilla.codec.SessionEntry;
 import io.flotilla.config.Limits;
+import io.flotilla.model.internal.SessionEntry;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Consumer;

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param tls PEM files for mutual TLS between nodes, and with Thrift clients; null for plaintext
  * @param insecure allows plaintext on non-loopback addresses
  * @param logBudgetBytes disk space for the applied Raft log of all groups; 0 for the automatic budget
+ * @param allowsRollback whether the node keeps its data readable by release 0.13
  */
 public record KvConfig(
         String hostId,
@@ -49,7 +50,8 @@ public record KvConfig(
         boolean insecure,
         ClusterSettings cluster,
         ClientSettings clients,
-        long logBudgetBytes) {
+        long logBudgetBytes,
+        boolean allowsRollback) {
     /** The port number that disables a server. */
     public static final int NO_PORT = -1;
 
@@ -106,7 +108,8 @@ public record KvConfig(
                 insecure,
                 cluster,
                 clients,
-                logBudgetBytes);
+                logBudgetBytes,
+                allowsRollback);
     }
 
     /**

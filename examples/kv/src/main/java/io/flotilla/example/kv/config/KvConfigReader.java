@@ -64,6 +64,7 @@ public final class KvConfigReader {
               request.timeout   deadline of a read or write, 100ms to 30s (default: 5s)
               watch.history.bytes   memory for recent changes, from which watches resume (default: 1/16 of the heap,
                              at most 64 MiB)
+              allow.rollback     true keeps the data readable by release 0.13; give it at every start (default: false)
               log.budget.bytes   disk space for the applied Raft log of all groups (default: 0, which means 1 GiB plus
                              the known size of the states)
               threads        size of each thread pool: HTTP, Thrift, apply and read (default: 2)
@@ -102,7 +103,8 @@ public final class KvConfigReader {
             "request.timeout",
             "key.tags",
             "watch.history.bytes",
-            "log.budget.bytes"));
+            "log.budget.bytes",
+            "allow.rollback"));
 
     /** The recorded settings that apply even if every start passes all flags. */
     private static final Set<String> IDENTITY =
@@ -248,6 +250,7 @@ public final class KvConfigReader {
         boolean keyTags = settings.flag("key.tags");
         int threads = settings.number("threads", 1, MAX_THREADS, 2);
         int bodyBytes = settings.number("http.max.body.bytes", 1, MAX_BODY_BYTES, 3 * 1024 * 1024 + 4 * 1024);
+        boolean allowsRollback = settings.flag("allow.rollback");
         long logBudgetBytes = settings.longNumber("log.budget.bytes", 0, MAX_LOG_BUDGET_BYTES, 0);
         settings.require("data.dir");
         String unnamed = join == null ? "flotilla-kv" : KvConfig.ANY_DEPLOYMENT;
@@ -276,7 +279,8 @@ public final class KvConfigReader {
                 insecure,
                 cluster,
                 clients,
-                logBudgetBytes);
+                logBudgetBytes,
+                allowsRollback);
     }
 
     /** Adds the likely cause to the problems of invalid values. It omits the values, one of which may be a secret. */

@@ -75,6 +75,7 @@ public final class HostWiring {
                         (deployment, hostId, listen, clock) ->
                                 transport.create(config.deployment(), hostId, listen, clock))
                 .stateDirectory(config.stateDir())
+                .allowRollback(config.allowsRollback())
                 .listenAddress(config.listen().toString())
                 .advertisedAddress(config.advertised())
                 .addresses(addresses(config))

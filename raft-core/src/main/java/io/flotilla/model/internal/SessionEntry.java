@@ -1,11 +1,11 @@
-package io.flotilla.codec;
+package io.flotilla.model.internal;
 
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
 /**
- * The payload of an {@link io.flotilla.model.internal.EntryKind#SESSION} entry. Numbers are little endian.
+ * The payload of an {@link EntryKind#SESSION} entry. Numbers are little endian.
  *
  * <pre>
  *  0  u8   operation: 1 open, 2 command, 3 close
@@ -66,6 +66,35 @@ public final class SessionEntry {
         CHAR.set(entry, DISTANCE_OFFSET, (char) (sequence - lowestNeeded));
     }
 
+    /** Copies a command's header, and raises its sequence number by {@code later}. The lowest needed one stays. */
+    static void copyHeader(byte[] source, int offset, int later, byte[] target, int targetOffset) {
+        System.arraycopy(source, offset, target, targetOffset, SEQUENCE_OFFSET);
+        LONG.set(target, targetOffset + SEQUENCE_OFFSET, sequence(source, offset) + later);
+        CHAR.set(target, targetOffset + DISTANCE_OFFSET, (char) (distance(source, offset) + later));
+    }
+
+    /** Whether this is a command's header, from which those of {@code count} consecutive commands can be made. */
+    public static boolean canStartRun(byte[] bytes, int offset, int count) {
+        long sequence = sequence(bytes, offset);
+        return bytes[offset] == COMMAND
+                && sequence >= 1
+                && sequence <= Long.MAX_VALUE - count
+                && count <= Character.MAX_VALUE - distance(bytes, offset);
+    }
+
+    /** Whether {@code entry} is a command that may follow {@code count} commands under the header of {@code first}. */
+    public static boolean continuesRun(byte[] first, int count, byte[] entry) {
+        return operation(entry, 0, entry.length) == COMMAND
+                && sessionId(entry, 0) == sessionId(first, 0)
+                && token(entry, 0) == token(first, 0)
+                && sequence(entry, 0) == sequence(first, 0) + count
+                && lowestNeeded(entry, 0) >= lowestNeeded(first, 0);
+    }
+
+    private static int distance(byte[] bytes, int offset) {
+        return (char) CHAR.get(bytes, offset + DISTANCE_OFFSET);
+    }
+
     /** Returns the operation, or 0 if the payload is too short to have a header. */
     public static byte operation(byte[] bytes, int offset, int length) {
         return length < HEADER_LENGTH ? 0 : bytes[offset];
@@ -84,6 +113,6 @@ public final class SessionEntry {
     }
 
     public static long lowestNeeded(byte[] bytes, int offset) {
-        return sequence(bytes, offset) - (char) CHAR.get(bytes, offset + DISTANCE_OFFSET);
+        return sequence(bytes, offset) - distance(bytes, offset);
     }
 }
