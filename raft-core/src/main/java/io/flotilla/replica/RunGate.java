@@ -28,7 +28,9 @@ final class RunGate {
         FeatureChange.tryRecord(GroupFeatures.RUNS, raft, nowNs);
     }
 
-    /** Whether the leader may pack blocks. They follow the membership entry in the log, so that need not be committed. */
+    /**
+     * Whether the leader may pack blocks. They follow the membership entry in the log, so that need not be committed.
+     */
     static boolean isOpen(RaftNode raft) {
         return raft.membership().features().supports(GroupFeatures.RUNS);
     }

@@ -83,8 +83,8 @@ public final class ExportedFile implements StoredFile {
     }
 
     /**
-     * A CRC is linear, so its change follows from the changed bits and the length. A checksum that was computed from the
-     * bytes again would hide damage to the stored file.
+     * A CRC is linear, so its change follows from the changed bits and the length. A checksum that was computed from
+     * the bytes again would hide damage to the stored file.
      */
     private byte[] computeChecksumChange(byte[] change) {
         CRC32C changed = new CRC32C();

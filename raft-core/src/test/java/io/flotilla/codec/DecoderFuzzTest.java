@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import io.flotilla.buffer.ByteView;
 import io.flotilla.model.Membership;
+import io.flotilla.model.Runs;
 import io.flotilla.model.internal.Message;
 import io.flotilla.model.internal.MessageKind;
 import io.flotilla.spi.BadFrameException;
 import io.flotilla.testkit.AllocationMeter;
 import io.flotilla.testkit.AllocationMeter.Decoding;
+import io.flotilla.testkit.Damage;
 import io.flotilla.testkit.TestFrames;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteOrder;
@@ -78,7 +80,7 @@ class DecoderFuzzTest {
                     }
                 }),
                 FrameWriter::add,
-                kind -> kind == 1 || kind == 2);
+                kind -> kind == 1 || kind == 2 || kind == 16);
     }
 
     @FuzzTest
@@ -88,7 +90,26 @@ class DecoderFuzzTest {
                 bytes,
                 (from, sink) -> RequestCodec.decodeResponses(new ByteView(from), 0, from.length, sink),
                 FrameWriter::add,
-                kind -> kind >= 1 && kind <= 3);
+                kind -> (kind >= 1 && kind <= 3) || kind == 6);
+    }
+
+    @FuzzTest
+    void runs(byte[] mask) throws Exception {
+        FrameWriter writer = new FrameWriter();
+        writer.begin(FrameType.REQUEST);
+        writer.add(new HostRequest.ProposeRun(0, 1, 2, 3, Runs.of(new byte[3], new byte[0], new byte[9]), false));
+        requests(damagedRecords(writer, mask));
+        RunResults results = new RunResults(7, 1, 2);
+        results.add(1, null);
+        results.add(2, new byte[3]);
+        writer.begin(FrameType.RESPONSE);
+        writer.add(new HostResponse.RunOk(RunCodec.commandId(0, 1), results));
+        responses(damagedRecords(writer, mask));
+    }
+
+    private static byte[] damagedRecords(FrameWriter writer, byte[] mask) {
+        byte[] frame = Frames.finish(writer);
+        return Damage.apply(Arrays.copyOfRange(frame, FrameCodec.HEADER_LENGTH, frame.length), mask);
     }
 
     @FuzzTest

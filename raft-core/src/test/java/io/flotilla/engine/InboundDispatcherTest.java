@@ -175,10 +175,10 @@ class InboundDispatcherTest {
         assertThat(accept(withLevels(1, 2, GroupFeatures.known()), null, null))
                 .as("release 0.13")
                 .isEqualTo("h2");
-        assertThat(accept(withLevels(2, 3, 0), null, null))
+        assertThat(accept(withLevels(3, 4, 0), null, null))
                 .as("the next release")
                 .isEqualTo("h2");
-        assertRefused(withLevels(3, 4, GroupFeatures.known()), null, null, Reason.VERSION);
+        assertRefused(withLevels(4, 5, GroupFeatures.known()), null, null, Reason.VERSION);
     }
 
     @Test

@@ -29,7 +29,7 @@ class BlockCheckTest {
     @CsvSource({
         "0, 2, 'block version must be 1, found 2'",
         "1, 1, 'block flags must be 0, found 1'",
-        "2, 2, 'block codec must be 0 or 1, found 2'",
+        "2, 4, 'block codec must be 0 to 3, found 4'",
         "3, 1, 'reserved byte must be 0, found 1'"
     })
     void unknownFormatValuesAreRejected(int offset, byte value, String problem) {

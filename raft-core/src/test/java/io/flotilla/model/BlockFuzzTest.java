@@ -7,6 +7,8 @@ import io.flotilla.buffer.ByteView;
 import io.flotilla.model.internal.EntryBlockBuilder;
 import io.flotilla.model.internal.EntryCursor;
 import io.flotilla.model.internal.EntryKind;
+import io.flotilla.model.internal.PackedBlocks;
+import io.flotilla.model.internal.RunCommands;
 import io.flotilla.testkit.AllocationMeter;
 import io.flotilla.testkit.Damage;
 import java.nio.ByteOrder;
@@ -45,6 +47,16 @@ class BlockFuzzTest {
         EntryBlock valid = EntryBlockBuilder.of(EntryKind.COMMAND, List.of(new byte[300], new byte[400]), 1, 1, UID)
                 .compress(UID);
         block(Damage.apply(valid.bytes(), mask));
+    }
+
+    @FuzzTest
+    void packedBlock(byte[] mask) throws Exception {
+        RunCommands run = Runs.of(new byte[300], new byte[0], new byte[400]);
+        PackedBlocks.Writer writer = PackedBlocks.Writer.of(run.count(), run.entriesLength(), true, -1);
+        writer.add(run);
+        EntryBlock valid = writer.finish(1, 1, UID);
+        block(Damage.apply(valid.bytes(), mask));
+        block(Damage.apply(valid.compress(UID).bytes(), mask));
     }
 
     private static void walk(EntryBlock block) {

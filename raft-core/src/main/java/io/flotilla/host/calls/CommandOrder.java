@@ -113,7 +113,10 @@ final class CommandOrder {
         return place.isPassed;
     }
 
-    /** Offers an attempt under the lock, so that the order of the places is that of the router's queue. Returns its refusal, or null. */
+    /**
+     * Offers an attempt under the lock, so that the order of the places is that of the router's queue. Returns its
+     * refusal, or null.
+     */
     synchronized @Nullable FlotillaException trySend(Place place, SessionAttempt attempt) {
         if (place.state == null) {
             append(place);

@@ -8,6 +8,7 @@ import io.flotilla.model.internal.RunCommands;
 import io.flotilla.request.Run;
 import io.flotilla.request.SessionAttempt;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executor;
@@ -53,7 +54,7 @@ final class JoinedCalls extends Run {
     private long attemptEndsNs;
 
     /** By position: a result that its call does not have yet. */
-    private @Nullable ProposalResult[] results = {};
+    private List<@Nullable ProposalResult> results = List.of();
     /** The number of calls that were answered before a split. Written after their results. */
     private volatile int accepted;
     /** How many of those some thread has completed, or is completing. */
@@ -85,7 +86,7 @@ final class JoinedCalls extends Run {
         long timeoutNs = head.attemptTimeoutNs(latestNs - startNs);
         attempt.setTimeoutNs(timeoutNs);
         attemptEndsNs = startNs + timeoutNs - SAME_DEADLINE_NS;
-        results = new @Nullable ProposalResult[count()];
+        results = Arrays.asList(new @Nullable ProposalResult[count()]);
         kind.runs().watch(this, earliestNs);
     }
 
@@ -117,7 +118,7 @@ final class JoinedCalls extends Run {
         }
         long nowNs = kind.requests().nowNs();
         for (int i = 0; i < next.count(); i++) {
-            results[position + i] = next.get(i);
+            results.set(position + i, next.get(i));
             calls.get(position + i).recordLatency(head.session(), nowNs);
         }
         accepted = position + next.count();
@@ -141,9 +142,7 @@ final class JoinedCalls extends Run {
     private void completeNext() {
         int position = completed.get();
         if (position < accepted && completed.compareAndSet(position, position + 1)) {
-            ProposalResult result = Objects.requireNonNull(results[position]);
-            results[position] = null;
-            calls.get(position).complete(result);
+            calls.get(position).complete(Objects.requireNonNull(results.set(position, null)));
         }
     }
 

@@ -52,7 +52,9 @@ final class RelayPaths {
     /** The least recently used comes first. */
     private final LinkedHashMap<Session, Newest> sessions = new LinkedHashMap<>();
 
-    /** Returns the attempt for a session command that has just arrived, or for the run of {@code count} that it starts. */
+    /**
+     * Returns the attempt for a session command that has just arrived, or for the run of {@code count} that it starts.
+     */
     SessionAttempt newAttempt(long groupId, byte[] entry, int count, long timeoutNs) {
         Session session = new Session(groupId, SessionEntry.sessionId(entry, 0), SessionEntry.token(entry, 0));
         long sequence = SessionEntry.sequence(entry, 0);

@@ -29,10 +29,10 @@ import java.util.TreeSet;
 
 /**
  * What one host reports about its replicas. The report is fetched in pages. A page has the {@link #acceptsLeaders}
- * flag, then rows that each start with the byte 1, or 2 for a group with {@link GroupFeatures#RUNS}, then the byte 0, and a flag for whether more pages follow. The last
- * page ends with the host's problems. Then come the host's application version and the highest that one of its groups
- * requires, unless both are 0 and nothing follows. The flags {@link #slow} and {@link #lowSpace} and the {@link
- * #damagedGroups} follow, as far as one of them is set.
+ * flag, then rows that each start with the byte 1, or 2 for a group with {@link GroupFeatures#RUNS}, then the byte 0,
+ * and a flag for whether more pages follow. The last page ends with the host's problems. Then come the host's
+ * application version and the highest that one of its groups requires, unless both are 0 and nothing follows. The flags
+ * {@link #slow} and {@link #lowSpace} and the {@link #damagedGroups} follow, as far as one of them is set.
  */
 final class HostReport {
     /** These two limits keep the problem list of a page below 400 KiB. */

@@ -19,7 +19,10 @@ public final class EntryCursor {
     private int payloadLength;
     private byte kind;
 
-    /** Positions the cursor before the first entry of {@code block}; see {@link EntryBlock#decompress}. The payloads of a packed block lack their session header. */
+    /**
+     * Positions the cursor before the first entry of {@code block}; see {@link EntryBlock#decompress}. The payloads of
+     * a packed block lack their session header.
+     */
     public void wrap(EntryBlock block) {
         if (block.isCompressed() && !block.isPacked()) {
             throw new IllegalArgumentException(block + " is compressed; decompress it first");

@@ -24,7 +24,7 @@ class ClientFormatsTest {
     @Test
     void handshakeHasTheClientLane() {
         assertThat(HEX.formatHex(ClientProtocol.handshake("d", "c", 0, null)).substring(24))
-                .isEqualTo("02000200" + "02000000" + "00001000" + "00".repeat(24) + "010064" + "010063" + "010063");
+                .isEqualTo("02000300" + "02000000" + "00001000" + "00".repeat(24) + "010064" + "010063" + "010063");
     }
 
     @Test
@@ -57,7 +57,7 @@ class ClientFormatsTest {
 
     @Test
     void clientOfALaterReleaseMustWaitForTheServers() {
-        assertThat(RawClient.refusalOfLevels(service, 3, 4).text()).endsWith("upgrade the servers first");
+        assertThat(RawClient.refusalOfLevels(service, 4, 5).text()).endsWith("upgrade the servers first");
     }
 
     @Test

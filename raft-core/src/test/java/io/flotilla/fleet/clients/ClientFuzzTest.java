@@ -9,9 +9,13 @@ import io.flotilla.codec.FrameType;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostRequest.RequestPiece;
 import io.flotilla.codec.Piece;
+import io.flotilla.codec.RunCodec;
+import io.flotilla.model.Runs;
 import io.flotilla.model.internal.EntryKind;
+import io.flotilla.model.internal.RunCommands;
 import io.flotilla.sim.Quiet;
 import io.flotilla.testkit.TestFrames;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
@@ -98,13 +102,18 @@ class ClientFuzzTest {
         long group = choices.below(4) == 0 ? choices.below(3) - 1 : 1;
         long routing = choices.below(3);
         int timeoutMs = choices.below(2_000);
-        switch (choices.below(5)) {
+        switch (choices.below(6)) {
             case 0 -> raw.send(TestFrames.frame(1 + choices.below(FrameType.values().length + 1), bytes));
             case 1 -> raw.send(TestFrames.frame(FrameType.REQUEST, bytes));
             case 2 -> raw.send(new HostRequest.Propose(id, group, routing, timeoutMs, bytes, EntryKind.SESSION));
             case 3 -> {
                 String service = "flotilla.client." + SERVICES.get(choices.below(SERVICES.size()));
                 raw.send(new HostRequest.CallHost(id, timeoutMs, service, bytes));
+            }
+            case 4 -> {
+                byte[] command = Arrays.copyOf(bytes, Math.min(bytes.length, RunCommands.MAX_COMMAND_BYTES + 1));
+                RunCommands run = Runs.of(command, new byte[choices.below(3)][choices.below(9)]);
+                raw.send(new HostRequest.ProposeRun(id * RunCodec.ID_STEP, group, routing, timeoutMs, run, true));
             }
             default -> {
                 Piece piece = new Piece(Math.max(1, bytes.length + choices.below(2)), choices.below(2), bytes);

@@ -6,12 +6,16 @@ import io.flotilla.GroupCaller;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.engine.runtime.InternalLimits;
-import io.flotilla.fleet.HostCounter;
+import io.flotilla.model.Compression;
+import io.flotilla.model.GroupFeatures;
 import io.flotilla.request.Futures;
 import io.flotilla.sim.ClientProcess;
 import io.flotilla.sim.check.Invariant;
-import io.flotilla.statemachine.StateMachineKind;
+import io.flotilla.statemachine.StateMachineFactory;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +27,8 @@ import java.util.function.Supplier;
 /**
  * Hosts and clients make default proposals without waiting, while their leader fails or evicts their sessions. Each
  * command is applied at most once, and each caller's successes are in order. No call may fail, unless single messages
- * are lost. Some calls are cancelled: one that has not left by then is never applied.
+ * are lost or its timeout is short. Some calls are cancelled: one that has not left by then is never applied. Bursts of
+ * calls form runs, which are lost, repeated, split and partly duplicate.
  */
 final class OrderedWrites {
     private enum Fault {
@@ -35,7 +40,8 @@ final class OrderedWrites {
         CONNECTIONS_BREAK,
         FRAMES_ARE_LOST,
         SESSIONS_ARE_EVICTED,
-        ANSWERS_ARE_LOST_BEFORE_AN_EVICTION
+        ANSWERS_ARE_LOST_BEFORE_AN_EVICTION,
+        ANSWERS_ARE_LOST_BEFORE_A_SNAPSHOT_LEADS
     }
 
     static final List<String> MEMBERS = List.of("h1", "h2", "h3");
@@ -44,21 +50,31 @@ final class OrderedWrites {
     private static final long OUTAGE_MS = 4_000;
     private static final int MAX_SESSIONS = 32;
 
+    private static final long LATE_MS = 100;
+    private static final String UNORDERED = "unordered ";
+
+    /** A call. Its command has its number, which counts from 1. */
+    private record Write(int number, int padding, boolean isShort, CompletableFuture<ProposalResult> result) {}
+
     private final Episode episode;
     private final ClientProcess process;
     /** A client that reaches only h2. */
     private final ClientProcess relayed;
     /** By caller: the calls of this round, in their order. */
-    private final Map<String, List<CompletableFuture<ProposalResult>>> writes = new TreeMap<>();
+    private final Map<String, List<Write>> writes = new TreeMap<>();
 
     private long count;
-    /** The calls of this round that were cancelled after they may have left. */
-    private int abandoned;
+    private int lastNumber;
+    /** The calls that were cancelled after they may have left. */
+    private final BitSet abandoned = new BitSet();
 
     OrderedWrites(Episode episode) {
         this.episode = episode;
-        episode.machines = host -> new HostCounter(StateMachineKind.IN_MEMORY, 0).factory();
-        episode.settings = config -> config.clients(ClientAccess.writers(ClientAccess.ANY_CLIENT));
+        episode.machines = host -> StateMachineFactory.inMemory((group, replica) -> new Tally());
+        // Such a leader takes no runs from other hosts, and packs no block.
+        boolean allowsRollback = episode.numbers.chance(15);
+        episode.settings = config ->
+                config.clients(ClientAccess.writers(ClientAccess.ANY_CLIENT)).allowRollback(allowsRollback);
         List.of("h1", "h2", "h3", "h4").forEach(episode::open);
         episode.create(GROUP, GROUP + 1, MEMBERS.toArray(String[]::new));
         this.process = episode.stage.startClient("h5", List.of("h1:1", "h2:1", "h3:1"), config -> {});
@@ -67,10 +83,22 @@ final class OrderedWrites {
     }
 
     static void run(long seed) {
+        run(seed, RunTraffic.Mistake.NONE, new TreeMap<>());
+    }
+
+    /** @param reached counts what has happened to runs */
+    static void run(long seed, RunTraffic.Mistake mistake, Map<String, Integer> reached) {
         try (Episode episode = Episode.withLossyLinks(seed, Invariant.CALL_ORDER, withFewSessions())) {
+            episode.stage.wrapTransports(transport -> new RunTraffic(transport, mistake, reached));
             OrderedWrites group = new OrderedWrites(episode);
+            if (episode.numbers.chance(30)) {
+                episode.await(episode.host(1).groups().setCompression(GROUP, Compression.LZ4, Episode.TIMEOUT));
+            }
             for (int round = 0; round < ROUNDS; round++) {
                 group.writeUnder(group.draw(EnumSet.allOf(Fault.class)), episode.numbers.pick(10, 500));
+            }
+            if (episode.host(2).info(GROUP).membership().features().supports(GroupFeatures.RUNS)) {
+                reached.merge("packed blocks", 1, Integer::sum);
             }
         }
     }
@@ -124,7 +152,11 @@ final class OrderedWrites {
         }
         writeFor(callers, leadMs);
         inject(fault);
-        writeFor(callers, OUTAGE_MS);
+        writeFor(callers, 500);
+        if (fault == Fault.ANSWERS_ARE_LOST_BEFORE_A_SNAPSHOT_LEADS) {
+            episode.open("h3");
+        }
+        writeFor(callers, OUTAGE_MS - 500);
         episode.stage.heal();
         if (fault == Fault.LEADER_CRASHES) {
             episode.open("h1");
@@ -163,6 +195,16 @@ final class OrderedWrites {
                 episode.stage.setLoss("h1", "h4", 100);
                 episode.after(300, this::evictSessions);
             }
+            case ANSWERS_ARE_LOST_BEFORE_A_SNAPSHOT_LEADS -> {
+                episode.stage.crash("h3");
+                episode.stage.setLoss("h1", "h4", 100);
+                episode.after(300, () -> {
+                    var _ = episode.host(1).snapshot(GROUP, Episode.TIMEOUT);
+                });
+                episode.after(1_000, () -> {
+                    var _ = episode.host(1).transferLeadership(GROUP, 3, Episode.TIMEOUT);
+                });
+            }
         }
     }
 
@@ -175,51 +217,99 @@ final class OrderedWrites {
     private void writeFor(Map<String, GroupCaller> callers, long ms) {
         long untilMs = episode.stage.nowMs() + ms;
         while (episode.stage.nowMs() < untilMs) {
-            callers.forEach((name, caller) -> writes.computeIfAbsent(name, any -> new ArrayList<>())
-                    .add(caller.propose(GROUP, new byte[1], Episode.TIMEOUT)));
-            if (episode.numbers.chance(10)) {
-                callers.values().forEach(this::writeAndCancel);
-            }
+            callers.forEach((name, caller) -> {
+                boolean isBurst = episode.numbers.chance(8);
+                boolean isOrdered = !isBurst || episode.numbers.chance(75);
+                int padding = isBurst ? (int) episode.numbers.pick(0, 0, 3, 600) : 0;
+                for (long left = isBurst ? episode.numbers.pick(2, 3, 5, 20, 40) : 1; left > 0; left--) {
+                    write(name, caller, isOrdered, episode.numbers.chance(80) ? padding : 0);
+                }
+            });
             episode.stage.runFor(episode.numbers.pick(0, 1, 10, 40));
         }
     }
 
-    /** Late cancellations are rare, because each widens the range in which a wrong count could hide. */
-    private void writeAndCancel(GroupCaller caller) {
-        CompletableFuture<ProposalResult> call = caller.propose(GROUP, new byte[1], Episode.TIMEOUT);
-        if (episode.numbers.chance(95)) {
+    private void write(String name, GroupCaller caller, boolean isOrdered, int padding) {
+        int number = ++lastNumber;
+        byte[] command = Tally.command(number, padding);
+        boolean isShort = episode.numbers.chance(2);
+        Duration timeout = isShort ? Duration.ofMillis(episode.numbers.pick(1, 30, 400)) : Episode.TIMEOUT;
+        CompletableFuture<ProposalResult> call = isOrdered
+                ? caller.propose(GROUP, command, timeout)
+                : caller.sessions().propose(GROUP, command, timeout);
+        if (episode.numbers.chance(2)) {
+            cancel(call, number);
+            return;
+        }
+        writes.computeIfAbsent(isOrdered ? name : UNORDERED + name, _ -> new ArrayList<>())
+                .add(new Write(number, padding, isShort, call));
+        if (isShort && !name.equals("h1")) { // that host may be frozen
+            episode.after(
+                    timeout.toMillis() + LATE_MS,
+                    () -> episode.require(call.isDone(), () -> "a call of " + name + " has outlasted " + timeout));
+        }
+    }
+
+    private void cancel(CompletableFuture<?> call, int number) {
+        if (episode.numbers.chance(80)) {
             call.cancel(false);
         } else {
-            abandoned++;
+            abandoned.set(number);
             episode.after(episode.numbers.pick(1, 50, 400), () -> call.cancel(false));
         }
     }
 
-    /** Each command returns the number of commands so far. */
+    /** Compares the outcomes with the commands that the group has applied in this round. */
     private void check(Fault fault) {
-        boolean losesMessages = fault == Fault.FRAMES_ARE_LOST || fault == Fault.ANSWERS_ARE_LOST_BEFORE_AN_EVICTION;
-        long least = count;
-        long most = count + abandoned;
-        for (var calls : writes.entrySet()) {
-            long last = count;
-            for (CompletableFuture<ProposalResult> write : calls.getValue()) {
-                String what = "under the fault " + fault + ", a command of " + calls.getKey();
-                Throwable cause = episode.await(write.<Throwable>handle((result, failure) -> failure));
-                FlotillaException failure = cause == null ? null : Futures.toFlotillaException(cause);
-                episode.require(failure == null || losesMessages, () -> what + " fails: " + failure);
-                if (failure == null) {
-                    episode.require(write.join().value() > last, () -> what + " has passed an earlier one");
-                    last = write.join().value();
-                }
-                Outcome outcome = failure == null ? Outcome.APPLIED : failure.outcome();
-                least += outcome == Outcome.APPLIED ? 1 : 0;
-                most += outcome == Outcome.NOT_APPLIED ? 0 : 1;
-            }
+        writes.values().forEach(calls -> calls.forEach(write -> episode.await(write.result.handle((_, _) -> true))));
+        int[] applied =
+                (int[]) Objects.requireNonNull(episode.await(episode.host(2).read(GROUP, "all", Episode.TIMEOUT)));
+        BitSet unexplained = new BitSet();
+        for (int i = (int) count; i < applied.length; i++) {
+            int number = applied[i];
+            episode.require(!unexplained.get(number), () -> "command " + number + " was applied twice");
+            unexplained.set(number);
         }
+        writes.forEach((name, calls) -> {
+            long last = count;
+            for (Write write : calls) {
+                String what = "under the fault " + fault + ", command " + write.number + " of " + name;
+                if (!write.result.isCompletedExceptionally()) {
+                    long value = checkResult(write, applied, what);
+                    episode.require(
+                            value > last || name.startsWith(UNORDERED), () -> what + " has passed an earlier one");
+                    last = value;
+                } else {
+                    checkFailure(write, fault, unexplained.get(write.number), what);
+                }
+                unexplained.clear(write.number);
+            }
+        });
+        unexplained.andNot(abandoned);
+        episode.require(
+                unexplained.isEmpty(), () -> "the cancelled or earlier commands " + unexplained + " were applied");
         writes.clear();
-        abandoned = 0;
-        count = (Long) Objects.requireNonNull(episode.await(episode.host(2).read(GROUP, "count", Episode.TIMEOUT)));
-        String range = least + ".." + most;
-        episode.require(least <= count && count <= most, () -> count + " commands were applied, not " + range);
+        abandoned.clear();
+        count = applied.length;
+    }
+
+    private long checkResult(Write write, int[] applied, String what) {
+        ProposalResult result = write.result.join();
+        episode.require(
+                result.value() <= applied.length
+                        && applied[(int) result.value() - 1] == write.number
+                        && Arrays.equals(
+                                result.data(), write.padding == 0 ? null : Tally.command(write.number, write.padding)),
+                () -> what + " has the result of another: " + result);
+        return result.value();
+    }
+
+    private void checkFailure(Write write, Fault fault, boolean isApplied, String what) {
+        FlotillaException failure = Futures.toFlotillaException(write.result.exceptionNow());
+        boolean losesMessages = fault == Fault.FRAMES_ARE_LOST || fault.name().startsWith("ANSWERS_ARE_LOST");
+        episode.require(losesMessages || write.isShort, () -> what + " fails: " + failure);
+        episode.require(
+                failure.outcome() != (isApplied ? Outcome.NOT_APPLIED : Outcome.APPLIED),
+                () -> what + " has the wrong outcome: " + failure);
     }
 }
