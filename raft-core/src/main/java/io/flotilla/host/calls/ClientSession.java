@@ -58,7 +58,7 @@ final class ClientSession implements Session {
     private long lowest = 1;
     private long next = 1;
     /** Serves the calls that wait for this session in a {@link SessionPool}; null while there are none. */
-    private @Nullable Runnable queue;
+    private volatile @Nullable Runnable queue;
 
     /** The proposals that have found the session expired, and are not back in their pool's queue yet. */
     private @Nullable Set<SessionProposal> returning;
@@ -187,7 +187,7 @@ final class ClientSession implements Session {
             return false; // without the lock, because a race only costs a run
         }
         synchronized (lock) {
-            if (joinable == null || closed || !mayStart(isNext) || !joinable.tryJoin(call, payload)) {
+            if (joinable == null || closed || order.holdsCommands() || !mayStart(isNext) || !joinable.tryJoin(call, payload)) {
                 return false;
             }
             takeSequence(DONE);
@@ -247,11 +247,8 @@ final class ClientSession implements Session {
     }
 
     private void serveQueue() {
-        Runnable serve;
-        synchronized (lock) {
-            serve = queue;
-        }
-        if (serve != null) {
+        Runnable serve = queue;
+ if (serve != null) {
             serve.run();
         }
     }
@@ -284,7 +281,12 @@ final class ClientSession implements Session {
         }
     }
 
-    /** Whether new calls wait behind repetitions. */
+    /** Whether new calls wait behind earlier ones. */
+ boolean hasQueue() {
+ return queue != null;
+ }
+
+ /** Whether new calls wait behind repetitions. */
     boolean holdsCommands() {
         return order.holdsCommands();
     }
@@ -492,10 +494,8 @@ final class ClientSession implements Session {
 
         @Override
         final boolean isAwaited() {
-            synchronized (lock) {
-                return queue != null;
-            }
-        }
+ return hasQueue();
+ }
 
         @Override
         void beforeAnswer(@Nullable Throwable failure) {

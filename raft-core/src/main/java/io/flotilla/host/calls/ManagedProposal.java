@@ -69,7 +69,8 @@ final class ManagedProposal extends CancellingFuture<ProposalResult> {
         }
         sentNs = nowNs;
         hasWaited = false;
-        ClientSession open = kind.pool.findForCall(groupId, nowNs);
+        ClientSession found = kind.pool.findForCall(groupId, nowNs);
+ ClientSession open = found == null || found.hasQueue() ? null : found;
         if (open != null && open.tryJoin(this, payload, false)) {
             return;
         }
@@ -97,24 +98,34 @@ final class ManagedProposal extends CancellingFuture<ProposalResult> {
             }
 
             @Override
+            public boolean tryJoin(ClientSession session, long nowNs) {
+                sentNs = nowNs;
+                hasWaited = true;
+                return !isDone() && hasTime(session, nowNs) && session.tryJoin(ManagedProposal.this, payload, true);
+            }
+
+            @Override
             public void fail(FlotillaException failure) {
                 completeExceptionally(failure);
             }
         });
     }
 
+    /** Under overload, every call would otherwise start just before its deadline, and none would end in time. */
+    private boolean hasTime(ClientSession session, long nowNs) {
+        return deadlineNs - nowNs >= Math.min(2 * session.latencyNs(), (deadlineNs - startNs) / 2);
+    }
+
     /** See {@link SessionPool.User#use}. */
     private Runnable sendInTurn(ClientSession session, byte[] payload) {
         long nowNs = kind.requests.nowNs();
-        // Under overload, every call would otherwise start just before its deadline, and none would end in time.
-        if (deadlineNs - nowNs < Math.min(2 * session.latencyNs(), (deadlineNs - startNs) / 2)) {
+        if (isDone()) {
+ return () -> {};
+ } else if (!hasTime(session, nowNs)) {
             return () -> completeExceptionally(kind.pool.timeoutError(groupId));
         }
         sentNs = nowNs;
         hasWaited = true;
-        if (isDone() || session.tryJoin(this, payload, true)) {
-            return () -> {};
-        }
         SessionProposal proposal;
         try {
             proposal = tryNewProposal(session, payload);

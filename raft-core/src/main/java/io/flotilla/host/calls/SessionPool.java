@@ -1,5 +1,8 @@
 package io.flotilla.host.calls;
 
+import java.util.stream.Stream;
+import java.util.ArrayList;
+import java.util.ArrayDeque;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.config.Limits;
@@ -42,10 +45,7 @@ final class SessionPool {
     /** The turn of a call that has not had one yet. */
     static final long NO_TURN = Long.MAX_VALUE;
 
-    private static final Comparator<Waiter> ARRIVAL =
-            Comparator.<Waiter>comparingLong(waiter -> waiter.turn).thenComparingLong(waiter -> waiter.number);
-
-    /** A call that needs a session. Exactly one of the methods is called, once. */
+    /** A call that needs a session. Exactly one of the methods ends its wait. */
     interface User {
         /**
          * Uses the session, whose window has room. No later caller of the group gets it until this method returns.
@@ -53,6 +53,11 @@ final class SessionPool {
          * @return the remaining work, which may run the application's callbacks
          */
         Runnable use(ClientSession session);
+
+        /** In place of {@link #use}: joins the session's last run, if possible. Runs no callback. */
+        default boolean tryJoin(ClientSession session, long nowNs) {
+            return false;
+        }
 
         /** @param failure has the outcome {@code NOT_APPLIED} */
         void fail(FlotillaException failure);
@@ -77,8 +82,6 @@ final class SessionPool {
         final MemoryLimit limit;
         final long bytes;
         long turn;
-        long number;
-        long dueNs;
 
         Waiter(long groupId, User user, Timeout timeout, MemoryLimit limit, long bytes) {
             this.groupId = groupId;
@@ -86,14 +89,16 @@ final class SessionPool {
             this.timeout = timeout;
             this.limit = limit;
             this.bytes = bytes;
-            this.dueNs = timeout.dueNs(timeout.startNs);
+            
         }
     }
 
     /** The waiters of one group, in order of arrival. */
     private static final class Queue {
         final long groupId;
-        final Set<Waiter> waiters = new TreeSet<>(ARRIVAL);
+        final ArrayDeque<Waiter> waiters = new ArrayDeque<>(2);
+        /** No waiter is due before this time. */
+        long dueNs;
         /** Whether the session is being opened, or a waiter is using it. */
         boolean busy;
         /** When a waiter last got the session; null if none has. */
@@ -106,6 +111,31 @@ final class SessionPool {
         Queue(long groupId) {
             this.groupId = groupId;
         }
+
+        long dueNs(Waiter waiter) {
+            return waiter.timeout.dueNs(movedNs == null ? waiter.timeout.startNs : movedNs);
+        }
+
+        /** Adds a waiter behind those whose turn is not later. */
+        void add(Waiter waiter) {
+            dueNs = waiters.isEmpty() ? dueNs(waiter) : Math.min(dueNs, dueNs(waiter));
+            if (waiters.isEmpty() || waiters.getLast().turn <= waiter.turn) {
+                waiters.addLast(waiter);
+                return;
+            }
+            List<Waiter> earlier = new ArrayList<>();
+            while (waiters.getFirst().turn <= waiter.turn) {
+                earlier.add(waiters.removeFirst());
+            }
+            waiters.addFirst(waiter);
+            earlier.reversed().forEach(waiters::addFirst);
+        }
+
+        Waiter removeFirst() {
+            Waiter first = waiters.removeFirst();
+            first.limit.release(first.bytes);
+            return first;
+        }
     }
 
     private final RequestPort requests;
@@ -116,11 +146,11 @@ final class SessionPool {
     private final Alarm alarm;
     private final Map<Long, ClientSession> sessions = new ConcurrentHashMap<>();
 
-    // These four are guarded by this, as are the queues and the waiters.
+    // These three are guarded by this, as are the queues and the waiters.
     private final Map<Long, Queue> queues = new TreeMap<>();
-    private final TreeSet<Waiter> byDueTime = new TreeSet<>(
-            Comparator.<Waiter>comparingLong(waiter -> waiter.dueNs).thenComparingLong(waiter -> waiter.number));
-    private long lastNumber;
+    /** The waiters that have left their queues at their deadline, and have yet to be failed. */
+    private final ArrayDeque<Waiter> late = new ArrayDeque<>(0);
+
     private long sweptNs;
 
     SessionPool(RequestPort requests, SessionOpener opener, boolean isManaged) {
@@ -199,7 +229,7 @@ final class SessionPool {
         MemoryLimit limit = requests.limitOf(groupId);
         Waiter waiter = new Waiter(groupId, user, timeout, limit, payloadBytes + WAITER_BYTES);
         waiter.turn = turn;
-        long dueNs = waiter.dueNs;
+        long dueNs = timeout.dueNs(timeout.startNs);
         FlotillaException refusal = requests.refusal(dueNs - requests.nowNs());
         if (refusal != null) {
             user.fail(refusal);
@@ -221,11 +251,10 @@ final class SessionPool {
 
     /** Returns the group's queue if it is new; otherwise null. */
     private synchronized @Nullable Queue enqueue(Waiter waiter) {
-        boolean isNew = !queues.containsKey(waiter.groupId);
+        int before = queues.size();
         Queue queue = queues.computeIfAbsent(waiter.groupId, Queue::new);
-        waiter.number = ++lastNumber;
-        queue.waiters.add(waiter);
-        byDueTime.add(waiter);
+        boolean isNew = queues.size() > before;
+        queue.add(waiter);
         if (isNew) {
             holdSession(queue);
         }
@@ -240,15 +269,9 @@ final class SessionPool {
         }
     }
 
-    private void dequeue(Queue queue, Waiter waiter) {
-        queue.waiters.remove(waiter);
-        byDueTime.remove(waiter);
-        waiter.limit.release(waiter.bytes);
-    }
-
-    /** Ends after a full window, because callers could keep this thread here for ever. */
+    /** Ends after some steps, because callers could keep this thread here for ever. */
     private void serve(Queue queue) {
-        for (int served = 0; served <= Limits.SESSION_WINDOW; served++) {
+        for (int steps = 0; steps <= Limits.SESSION_WINDOW; steps++) {
             Runnable step = nextStep(queue);
             if (step == null) {
                 return;
@@ -264,6 +287,11 @@ final class SessionPool {
             return null;
         }
         ClientSession session = find(queue.groupId);
+        long nowNs = requests.nowNs();
+        while (session != null && !queue.waiters.isEmpty() && queue.waiters.getFirst().user.tryJoin(session, nowNs)) {
+            queue.removeFirst();
+            queue.movedNs = nowNs;
+        }
         if (queue.waiters.isEmpty()) {
             if (queues.remove(queue.groupId, queue) && session != null) {
                 session.setQueue(null);
@@ -276,17 +304,16 @@ final class SessionPool {
                 return null;
             }
             long latestNs =
-                    queue.waiters.stream().mapToLong(each -> each.dueNs).max().orElseThrow();
+                    queue.waiters.stream().mapToLong(queue::dueNs).max().orElseThrow();
             queue.busy = true;
             return () -> open(queue, latestNs);
         }
         if (!session.hasRoom()) {
             return null;
         }
-        Waiter first = queue.waiters.iterator().next();
-        dequeue(queue, first);
+        Waiter first = queue.removeFirst();
         queue.busy = true;
-        queue.movedNs = requests.nowNs();
+        queue.movedNs = nowNs;
         return () -> use(queue, first.user, session);
     }
 
@@ -352,18 +379,19 @@ final class SessionPool {
     }
 
     private synchronized List<Waiter> takeAll(Queue queue) {
-        List<Waiter> all = List.copyOf(queue.waiters);
-        all.forEach(waiter -> dequeue(queue, waiter));
-        return all;
+        return Stream.generate(queue::removeFirst).limit(queue.waiters.size()).toList();
     }
 
     private void onAlarm(@Nullable FlotillaException refusal) {
-        if (refusal == null) {
-            for (Waiter late = takeLate(); late != null; late = takeLate()) {
-                armAlarm(); // the caller's callback may never return
-                late.user.fail(timeoutError(late.groupId));
+        long nextNs = collectLate();
+        for (Waiter waiter = takeLate(); waiter != null; waiter = takeLate()) {
+            if (refusal == null) {
+                alarm.ringBy(requests.nowNs()); // the caller's callback may never return
             }
-            armAlarm();
+            waiter.user.fail(timeoutError(waiter.groupId));
+        }
+        if (refusal == null && nextNs != Long.MAX_VALUE) {
+            alarm.ringBy(nextNs);
         }
         for (Queue queue : allQueues()) {
             if (refusal != null) {
@@ -380,42 +408,33 @@ final class SessionPool {
         return List.copyOf(queues.values());
     }
 
-    private void armAlarm() {
-        long dueNs;
-        synchronized (this) {
-            if (byDueTime.isEmpty()) {
-                return;
+    /** Moves the waiters that are due to {@link #late}. Returns when the next is; {@code Long.MAX_VALUE} for none. */
+    private synchronized long collectLate() {
+        long nowNs = requests.nowNs();
+        long nextNs = Long.MAX_VALUE;
+        for (Queue queue : queues.values()) {
+            for (int left = queue.dueNs - nowNs <= 0 ? queue.waiters.size() : 0; left > 0; left--) {
+                if (queue.dueNs(queue.waiters.getFirst()) - nowNs <= 0) {
+                    late.add(queue.removeFirst());
+                } else {
+                    queue.waiters.addLast(queue.waiters.removeFirst());
+                }
             }
-            dueNs = byDueTime.first().dueNs;
+            if (queue.dueNs - nowNs <= 0) {
+                queue.dueNs = queue.waiters.stream().mapToLong(queue::dueNs).min().orElse(nowNs);
+            }
+            nextNs = queue.waiters.isEmpty() ? nextNs : Math.min(nextNs, queue.dueNs);
         }
-        alarm.ringBy(dueNs);
+        return nextNs;
     }
 
     private synchronized @Nullable Waiter takeLate() {
-        long nowNs = requests.nowNs();
-        while (!byDueTime.isEmpty() && byDueTime.first().dueNs - nowNs <= 0) {
-            Waiter first = byDueTime.first();
-            Queue queue = Objects.requireNonNull(queues.get(first.groupId));
-            long dueNs = queue.movedNs == null ? first.dueNs : first.timeout.dueNs(queue.movedNs);
-            if (dueNs - nowNs <= 0) {
-                dequeue(queue, first);
-                return first;
-            }
-            byDueTime.remove(first);
-            first.dueNs = dueNs;
-            byDueTime.add(first);
-        }
-        return null;
+        return late.poll();
     }
 
     /** Removes the oldest waiter, if the group is stalled and holds more than its share of the memory. */
     private synchronized @Nullable Waiter takeIfStalled(Queue queue) {
-        Waiter first = queue.waiters.isEmpty() ? null : queue.waiters.iterator().next();
-        if (first == null || !first.limit.shouldShed()) {
-            return null;
-        }
-        dequeue(queue, first);
-        return first;
+        return queue.waiters.isEmpty() || !queue.waiters.getFirst().limit.shouldShed() ? null : queue.removeFirst();
     }
 
     FlotillaException timeoutError(long groupId) {
