@@ -187,7 +187,11 @@ final class ClientSession implements Session {
             return false; // without the lock, because a race only costs a run
         }
         synchronized (lock) {
-            if (joinable == null || closed || order.holdsCommands() || !mayStart(isNext) || !joinable.tryJoin(call, payload)) {
+            if (joinable == null
+                    || closed
+                    || order.holdsCommands()
+                    || !mayStart(isNext)
+                    || !joinable.tryJoin(call, payload)) {
                 return false;
             }
             takeSequence(DONE);
@@ -248,7 +252,7 @@ final class ClientSession implements Session {
 
     private void serveQueue() {
         Runnable serve = queue;
- if (serve != null) {
+        if (serve != null) {
             serve.run();
         }
     }
@@ -282,11 +286,11 @@ final class ClientSession implements Session {
     }
 
     /** Whether new calls wait behind earlier ones. */
- boolean hasQueue() {
- return queue != null;
- }
+    boolean hasQueue() {
+        return queue != null;
+    }
 
- /** Whether new calls wait behind repetitions. */
+    /** Whether new calls wait behind repetitions. */
     boolean holdsCommands() {
         return order.holdsCommands();
     }
@@ -494,8 +498,8 @@ final class ClientSession implements Session {
 
         @Override
         final boolean isAwaited() {
- return hasQueue();
- }
+            return hasQueue();
+        }
 
         @Override
         void beforeAnswer(@Nullable Throwable failure) {

@@ -70,7 +70,7 @@ final class ManagedProposal extends CancellingFuture<ProposalResult> {
         sentNs = nowNs;
         hasWaited = false;
         ClientSession found = kind.pool.findForCall(groupId, nowNs);
- ClientSession open = found == null || found.hasQueue() ? null : found;
+        ClientSession open = found == null || found.hasQueue() ? null : found;
         if (open != null && open.tryJoin(this, payload, false)) {
             return;
         }
@@ -120,8 +120,8 @@ final class ManagedProposal extends CancellingFuture<ProposalResult> {
     private Runnable sendInTurn(ClientSession session, byte[] payload) {
         long nowNs = kind.requests.nowNs();
         if (isDone()) {
- return () -> {};
- } else if (!hasTime(session, nowNs)) {
+            return () -> {};
+        } else if (!hasTime(session, nowNs)) {
             return () -> completeExceptionally(kind.pool.timeoutError(groupId));
         }
         sentNs = nowNs;

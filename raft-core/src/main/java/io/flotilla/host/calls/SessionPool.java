@@ -1,8 +1,5 @@
 package io.flotilla.host.calls;
 
-import java.util.stream.Stream;
-import java.util.ArrayList;
-import java.util.ArrayDeque;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.config.Limits;
@@ -11,15 +8,15 @@ import io.flotilla.request.CallerFuture;
 import io.flotilla.request.Futures;
 import io.flotilla.request.MemoryLimit;
 import java.time.Duration;
-import java.util.Comparator;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,7 +86,6 @@ final class SessionPool {
             this.timeout = timeout;
             this.limit = limit;
             this.bytes = bytes;
-            
         }
     }
 
@@ -288,7 +284,9 @@ final class SessionPool {
         }
         ClientSession session = find(queue.groupId);
         long nowNs = requests.nowNs();
-        while (session != null && !queue.waiters.isEmpty() && queue.waiters.getFirst().user.tryJoin(session, nowNs)) {
+        while (session != null
+                && !queue.waiters.isEmpty()
+                && queue.waiters.getFirst().user.tryJoin(session, nowNs)) {
             queue.removeFirst();
             queue.movedNs = nowNs;
         }
@@ -303,8 +301,7 @@ final class SessionPool {
             if (expired != null && expired.hasUnreturned()) {
                 return null;
             }
-            long latestNs =
-                    queue.waiters.stream().mapToLong(queue::dueNs).max().orElseThrow();
+            long latestNs = queue.waiters.stream().mapToLong(queue::dueNs).max().orElseThrow();
             queue.busy = true;
             return () -> open(queue, latestNs);
         }
@@ -421,7 +418,8 @@ final class SessionPool {
                 }
             }
             if (queue.dueNs - nowNs <= 0) {
-                queue.dueNs = queue.waiters.stream().mapToLong(queue::dueNs).min().orElse(nowNs);
+                queue.dueNs =
+                        queue.waiters.stream().mapToLong(queue::dueNs).min().orElse(nowNs);
             }
             nextNs = queue.waiters.isEmpty() ? nextNs : Math.min(nextNs, queue.dueNs);
         }

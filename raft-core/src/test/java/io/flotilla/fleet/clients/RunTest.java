@@ -130,7 +130,7 @@ class RunTest {
         calls.add(client.propose(1, command(DENIED, 4), TIMEOUT));
 
         assertThat(fleet.host(2).info().underWay()).containsKey("memory_lent_bytes");
- fleet.until(() -> calls.stream().allMatch(CompletableFuture::isDone));
+        fleet.until(() -> calls.stream().allMatch(CompletableFuture::isDone));
         fleet.stage.runFor(1_000);
 
         for (int host = 1; host <= 3; host++) {

@@ -1,6 +1,5 @@
 package io.flotilla.sim.fleet.episode;
 
-import io.flotilla.spi.ClientAcceptor;
 import io.flotilla.buffer.ByteView;
 import io.flotilla.codec.FrameCodec;
 import io.flotilla.codec.FrameType;
@@ -14,6 +13,7 @@ import io.flotilla.model.internal.EntryKind;
 import io.flotilla.model.internal.SessionEntry;
 import io.flotilla.sim.run.FaultyTransport;
 import io.flotilla.spi.BadFrameException;
+import io.flotilla.spi.ClientAcceptor;
 import io.flotilla.spi.FrameParts;
 import io.flotilla.spi.Transport;
 import io.flotilla.testkit.TestFrames;
@@ -36,7 +36,7 @@ final class RunTraffic extends FaultyTransport {
     }
 
     private final Transport transport;
- private final Mistake mistake;
+    private final Mistake mistake;
     private final Map<String, Integer> reached;
     private final Set<ByteBuffer> lastCommands = new TreeSet<>();
     private final FrameWriter writer = new FrameWriter();
