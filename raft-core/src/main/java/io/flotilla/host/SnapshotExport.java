@@ -47,15 +47,15 @@ record SnapshotExport(HostThreads threads, SnapshotStorage storage, RequestIntak
 
     private static SnapshotInfo copy(OpenSnapshot snapshot, Path target) {
         long groupId = snapshot.info().groupId();
-        try (snapshot) {
+        try (snapshot;
+                NewFile copy = FileSnapshotStorage.newFile(target)) {
+            // Only now, because newFile frees the space of killed exports.
             DiskSpace.requireAll(
                     Collections.singletonMap(target, snapshot.info().bytes()));
-            try (NewFile copy = FileSnapshotStorage.newFile(target)) {
-                for (long position = 0; position < snapshot.info().bytes(); position += PART_BYTES) {
-                    copy.write(snapshot.read(position, PART_BYTES));
-                }
-                copy.commit();
+            for (long position = 0; position < snapshot.info().bytes(); position += PART_BYTES) {
+                copy.write(snapshot.read(position, PART_BYTES));
             }
+            copy.commit();
             return snapshot.info();
         } catch (IOException e) {
             throw new FlotillaException.SnapshotFailed("group " + groupId + " snapshot cannot be exported: " + e, e);

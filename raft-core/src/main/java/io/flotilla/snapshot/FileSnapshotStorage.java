@@ -7,7 +7,7 @@ import io.flotilla.spi.SnapshotStorage.NewFile;
 import io.flotilla.spi.SnapshotStorage.StoredFile;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.directory.DurableFiles;
-import io.flotilla.statemachine.directory.PrivateFiles;
+import io.flotilla.statemachine.directory.ReplacementFile;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -72,10 +72,10 @@ public final class FileSnapshotStorage implements SnapshotStorage {
 
     /**
      * Starts writing a standalone file, whose directory must exist. On commit, it atomically replaces any existing
-     * file.
+     * file. Several writers may overlap. It deletes what killed writers have left in the directory.
      */
     public static NewFile newFile(Path file) throws IOException {
-        return new Writing(file);
+        return new Writing(ReplacementFile.of(file));
     }
 
     /** Opens a file outside any storage. @throws FileNotFoundException if there is none */
@@ -110,7 +110,7 @@ public final class FileSnapshotStorage implements SnapshotStorage {
     @Override
     public NewFile create(String name) throws IOException {
         DurableFiles.createIfMissing(directory);
-        return new Writing(directory.resolve(name));
+        return new Writing(ReplacementFile.ofOnlyWriter(directory.resolve(name), UNFINISHED));
     }
 
     @Override
@@ -136,15 +136,13 @@ public final class FileSnapshotStorage implements SnapshotStorage {
         /** The JDK copies each write into a direct buffer of its size, which the thread then keeps. */
         private static final int WRITE_BYTES = 128 << 10;
 
-        private final Path unfinished;
-        private final Path finished;
+        private final ReplacementFile file;
         private final FileChannel channel;
         private long unflushed;
 
-        Writing(Path finished) throws IOException {
-            this.finished = finished.toAbsolutePath();
-            this.unfinished = this.finished.resolveSibling(finished.getFileName() + UNFINISHED);
-            this.channel = PrivateFiles.newFile(unfinished);
+        Writing(ReplacementFile file) {
+            this.file = file;
+            this.channel = file.channel();
         }
 
         @Override
@@ -166,18 +164,12 @@ public final class FileSnapshotStorage implements SnapshotStorage {
 
         @Override
         public void commit() throws IOException {
-            channel.force(true);
-            channel.close();
-            DurableFiles.replace(unfinished, finished);
+            file.commit();
         }
 
         @Override
         public void close() throws IOException {
-            try {
-                channel.close();
-            } finally {
-                Files.deleteIfExists(unfinished);
-            }
+            file.close();
         }
     }
 

@@ -46,6 +46,21 @@ class FileSnapshotStorageTest {
     }
 
     @Test
+    void overlappingExportsDoNotMixTheirBytes(@TempDir Path directory) throws IOException {
+        Path export = directory.resolve("export");
+        try (NewFile first = FileSnapshotStorage.newFile(export);
+                NewFile second = FileSnapshotStorage.newFile(export)) {
+            first.write(new byte[] {1, 1});
+            first.commit();
+            second.write(2);
+            assertThat(export).hasBinaryContent(new byte[] {1, 1});
+            second.commit();
+        }
+        assertThat(export).hasBinaryContent(new byte[] {2});
+        assertThat(directory.toFile().list()).containsExactly("export");
+    }
+
+    @Test
     void onlyAMissingFileIsReportedAsNotFound(@TempDir Path directory) {
         assertThatThrownBy(() -> FileSnapshotStorage.openFile(directory.resolve("a")))
                 .isInstanceOf(FileNotFoundException.class);

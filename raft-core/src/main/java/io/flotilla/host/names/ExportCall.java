@@ -127,8 +127,8 @@ final class ExportCall {
 
     private long openTarget(SnapshotInfo snapshot) throws IOException {
         closeTarget();
+        target = FileSnapshotStorage.newFile(file); // first, because it frees the space of killed exports
         DiskSpace.requireAll(Collections.singletonMap(file, snapshot.bytes()));
-        target = FileSnapshotStorage.newFile(file);
         return 0;
     }
 

@@ -8,7 +8,7 @@ import io.flotilla.example.kv.api.AdminService;
 import io.flotilla.example.kv.api.Deployment;
 import io.flotilla.example.kv.store.BackupFile;
 import io.flotilla.example.kv.store.KvPage;
-import io.flotilla.statemachine.directory.DurableFiles;
+import io.flotilla.statemachine.directory.ReplacementFile;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -64,20 +64,16 @@ final class BackupCommand extends ClusterAction {
             throw new CommandFailure(CommandFailure.USAGE, file + " must be a regular file in an existing directory");
         }
         Deployment source = cluster.result("GET", "/raft/members", Deployment.class);
-        Path partial = Files.createTempFile(directory, ".backup-", ".partial");
-        partial.toFile().deleteOnExit();
         String checksum;
-        try {
-            try (FileChannel channel = FileChannel.open(partial, StandardOpenOption.WRITE);
-                    ProgressBar bar = progressBar("backup", source.groups())) {
-                checksum = perGroup
-                        ? writeEachGroup(source, channel, directory, bar)
-                        : writeWithRetry(source, channel, bar);
-                channel.force(true);
-            }
-            DurableFiles.replace(partial, target);
-        } finally {
-            Files.deleteIfExists(partial);
+        long bytes;
+        try (ReplacementFile partial = ReplacementFile.of(target);
+                ProgressBar bar = progressBar("backup", source.groups())) {
+            partial.path().toFile().deleteOnExit();
+            FileChannel channel = partial.channel();
+            checksum =
+                    perGroup ? writeEachGroup(source, channel, directory, bar) : writeWithRetry(source, channel, bar);
+            bytes = channel.size();
+            partial.commit();
         }
         print(
                 Map.of(
@@ -88,11 +84,11 @@ final class BackupCommand extends ClusterAction {
                         "keys",
                         keys,
                         "bytes",
-                        Files.size(target),
+                        bytes,
                         "checksum",
                         checksum),
-                "Wrote " + keys + " keys of " + source.groups() + " groups to " + file + " ("
-                        + formatSize(Files.size(target)) + ").");
+                "Wrote " + keys + " keys of " + source.groups() + " groups to " + file + " (" + formatSize(bytes)
+                        + ").");
         return 0;
     }
 
