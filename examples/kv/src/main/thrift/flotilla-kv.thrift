@@ -24,6 +24,8 @@ exception KeyValueException {
   4: optional bool retryable,
   /** Whether a watch has failed because the history after its cursor is gone. Scan again. */
   5: optional bool historyGone,
+  /** Set if operations of a batch have failed: the result or the failure of each. Others may have taken effect. */
+  6: optional list<OpReply> replies,
 }
 
 /** What is stored under a key. */
@@ -53,7 +55,7 @@ struct Op {
   4: optional i64 ttlMs,
 }
 
-/** What a get found, or the revision of a write (0 if it is no longer known), or why the operation failed. */
+/** What a get found, or the revision of a write (0 if it is no longer known), or within an exception why the operation failed. */
 struct OpReply {
   1: optional binary value,
   2: i64 revision,
@@ -136,7 +138,7 @@ service KeyValue {
   /** As remove, if the key has this revision. Answers with the revision of the removal. */
   i64 removeIf(1: binary key, 2: i64 ifRevision) throws (1: KeyValueException failure),
 
-  /** Runs up to 1,000 operations, atomically within each group but not across groups. Each has its own reply. */
+  /** Runs up to 1,000 operations, atomically within each group but not across groups. If any fails, it throws, with all replies. */
   list<OpReply> batch(1: list<Op> ops) throws (1: KeyValueException failure),
 
   /** Lists keys in unsigned byte order. The limit is 1 to 1,000, or 0 for 100. Fails if any group is unavailable. */

@@ -81,7 +81,7 @@ class Iface(object):
 
     def batch(self, ops):
         """
-        Runs up to 1,000 operations, atomically within each group but not across groups. Each has its own reply.
+        Runs up to 1,000 operations, atomically within each group but not across groups. If any fails, it throws, with all replies.
 
         Parameters:
          - ops
@@ -368,7 +368,7 @@ class Client(Iface):
 
     def batch(self, ops):
         """
-        Runs up to 1,000 operations, atomically within each group but not across groups. Each has its own reply.
+        Runs up to 1,000 operations, atomically within each group but not across groups. If any fails, it throws, with all replies.
 
         Parameters:
          - ops
@@ -1792,11 +1792,11 @@ class batch_args(object):
             if fid == 1:
                 if ftype == TType.LIST:
                     self.ops = []
-                    (_etype38, _size35) = iprot.readListBegin()
-                    for _i39 in range(_size35):
-                        _elem40 = Op()
-                        _elem40.read(iprot)
-                        self.ops.append(_elem40)
+                    (_etype45, _size42) = iprot.readListBegin()
+                    for _i46 in range(_size42):
+                        _elem47 = Op()
+                        _elem47.read(iprot)
+                        self.ops.append(_elem47)
                     iprot.readListEnd()
                 else:
                     iprot.skip(ftype)
@@ -1813,8 +1813,8 @@ class batch_args(object):
         if self.ops is not None:
             oprot.writeFieldBegin('ops', TType.LIST, 1)
             oprot.writeListBegin(TType.STRUCT, len(self.ops))
-            for iter41 in self.ops:
-                iter41.write(oprot)
+            for iter48 in self.ops:
+                iter48.write(oprot)
             oprot.writeListEnd()
             oprot.writeFieldEnd()
         oprot.writeFieldStop()
@@ -1865,11 +1865,11 @@ class batch_result(object):
             if fid == 0:
                 if ftype == TType.LIST:
                     self.success = []
-                    (_etype45, _size42) = iprot.readListBegin()
-                    for _i46 in range(_size42):
-                        _elem47 = OpReply()
-                        _elem47.read(iprot)
-                        self.success.append(_elem47)
+                    (_etype52, _size49) = iprot.readListBegin()
+                    for _i53 in range(_size49):
+                        _elem54 = OpReply()
+                        _elem54.read(iprot)
+                        self.success.append(_elem54)
                     iprot.readListEnd()
                 else:
                     iprot.skip(ftype)
@@ -1891,8 +1891,8 @@ class batch_result(object):
         if self.success is not None:
             oprot.writeFieldBegin('success', TType.LIST, 0)
             oprot.writeListBegin(TType.STRUCT, len(self.success))
-            for iter48 in self.success:
-                iter48.write(oprot)
+            for iter55 in self.success:
+                iter55.write(oprot)
             oprot.writeListEnd()
             oprot.writeFieldEnd()
         if self.failure is not None:
@@ -2292,33 +2292,33 @@ class txn_args(object):
             if fid == 1:
                 if ftype == TType.LIST:
                     self.comparisons = []
-                    (_etype52, _size49) = iprot.readListBegin()
-                    for _i53 in range(_size49):
-                        _elem54 = Comparison()
-                        _elem54.read(iprot)
-                        self.comparisons.append(_elem54)
+                    (_etype59, _size56) = iprot.readListBegin()
+                    for _i60 in range(_size56):
+                        _elem61 = Comparison()
+                        _elem61.read(iprot)
+                        self.comparisons.append(_elem61)
                     iprot.readListEnd()
                 else:
                     iprot.skip(ftype)
             elif fid == 2:
                 if ftype == TType.LIST:
                     self.thenOps = []
-                    (_etype58, _size55) = iprot.readListBegin()
-                    for _i59 in range(_size55):
-                        _elem60 = Op()
-                        _elem60.read(iprot)
-                        self.thenOps.append(_elem60)
+                    (_etype65, _size62) = iprot.readListBegin()
+                    for _i66 in range(_size62):
+                        _elem67 = Op()
+                        _elem67.read(iprot)
+                        self.thenOps.append(_elem67)
                     iprot.readListEnd()
                 else:
                     iprot.skip(ftype)
             elif fid == 3:
                 if ftype == TType.LIST:
                     self.elseOps = []
-                    (_etype64, _size61) = iprot.readListBegin()
-                    for _i65 in range(_size61):
-                        _elem66 = Op()
-                        _elem66.read(iprot)
-                        self.elseOps.append(_elem66)
+                    (_etype71, _size68) = iprot.readListBegin()
+                    for _i72 in range(_size68):
+                        _elem73 = Op()
+                        _elem73.read(iprot)
+                        self.elseOps.append(_elem73)
                     iprot.readListEnd()
                 else:
                     iprot.skip(ftype)
@@ -2335,22 +2335,22 @@ class txn_args(object):
         if self.comparisons is not None:
             oprot.writeFieldBegin('comparisons', TType.LIST, 1)
             oprot.writeListBegin(TType.STRUCT, len(self.comparisons))
-            for iter67 in self.comparisons:
-                iter67.write(oprot)
+            for iter74 in self.comparisons:
+                iter74.write(oprot)
             oprot.writeListEnd()
             oprot.writeFieldEnd()
         if self.thenOps is not None:
             oprot.writeFieldBegin('thenOps', TType.LIST, 2)
             oprot.writeListBegin(TType.STRUCT, len(self.thenOps))
-            for iter68 in self.thenOps:
-                iter68.write(oprot)
+            for iter75 in self.thenOps:
+                iter75.write(oprot)
             oprot.writeListEnd()
             oprot.writeFieldEnd()
         if self.elseOps is not None:
             oprot.writeFieldBegin('elseOps', TType.LIST, 3)
             oprot.writeListBegin(TType.STRUCT, len(self.elseOps))
-            for iter69 in self.elseOps:
-                iter69.write(oprot)
+            for iter76 in self.elseOps:
+                iter76.write(oprot)
             oprot.writeListEnd()
             oprot.writeFieldEnd()
         oprot.writeFieldStop()

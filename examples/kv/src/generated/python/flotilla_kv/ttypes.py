@@ -69,16 +69,18 @@ class KeyValueException(TException):
      - revision: Set if a condition did not hold: the key's current revision, 0 if it is absent.
      - retryable: Whether the call had no effect, and may succeed later or on another node.
      - historyGone: Whether a watch has failed because the history after its cursor is gone. Scan again.
+     - replies: Set if operations of a batch have failed: the result or the failure of each. Others may have taken effect.
 
     """
 
 
-    def __init__(self, outcome=None, message=None, revision=None, retryable=None, historyGone=None,):
+    def __init__(self, outcome=None, message=None, revision=None, retryable=None, historyGone=None, replies=None,):
         super(KeyValueException, self).__setattr__('outcome', outcome)
         super(KeyValueException, self).__setattr__('message', message)
         super(KeyValueException, self).__setattr__('revision', revision)
         super(KeyValueException, self).__setattr__('retryable', retryable)
         super(KeyValueException, self).__setattr__('historyGone', historyGone)
+        super(KeyValueException, self).__setattr__('replies', replies)
 
     def __setattr__(self, *args):
         raise TypeError("can't modify immutable instance")
@@ -87,7 +89,7 @@ class KeyValueException(TException):
         raise TypeError("can't modify immutable instance")
 
     def __hash__(self):
-        return hash(self.__class__) ^ hash((self.outcome, self.message, self.revision, self.retryable, self.historyGone, ))
+        return hash(self.__class__) ^ hash((self.outcome, self.message, self.revision, self.retryable, self.historyGone, self.replies, ))
 
     @classmethod
     def read(cls, iprot):
@@ -99,6 +101,7 @@ class KeyValueException(TException):
         revision = None
         retryable = None
         historyGone = None
+        replies = None
         while True:
             (fname, ftype, fid) = iprot.readFieldBegin()
             if ftype == TType.STOP:
@@ -128,6 +131,17 @@ class KeyValueException(TException):
                     historyGone = iprot.readBool()
                 else:
                     iprot.skip(ftype)
+            elif fid == 6:
+                if ftype == TType.LIST:
+                    replies = []
+                    (_etype3, _size0) = iprot.readListBegin()
+                    for _i4 in range(_size0):
+                        _elem5 = OpReply()
+                        _elem5.read(iprot)
+                        replies.append(_elem5)
+                    iprot.readListEnd()
+                else:
+                    iprot.skip(ftype)
             else:
                 iprot.skip(ftype)
             iprot.readFieldEnd()
@@ -138,6 +152,7 @@ class KeyValueException(TException):
             revision=revision,
             retryable=retryable,
             historyGone=historyGone,
+            replies=replies,
         )
 
     def write(self, oprot):
@@ -164,6 +179,13 @@ class KeyValueException(TException):
         if self.historyGone is not None:
             oprot.writeFieldBegin('historyGone', TType.BOOL, 5)
             oprot.writeBool(self.historyGone)
+            oprot.writeFieldEnd()
+        if self.replies is not None:
+            oprot.writeFieldBegin('replies', TType.LIST, 6)
+            oprot.writeListBegin(TType.STRUCT, len(self.replies))
+            for iter6 in self.replies:
+                iter6.write(oprot)
+            oprot.writeListEnd()
             oprot.writeFieldEnd()
         oprot.writeFieldStop()
         oprot.writeStructEnd()
@@ -361,7 +383,7 @@ class Op(object):
 
 class OpReply(object):
     """
-    What a get found, or the revision of a write (0 if it is no longer known), or why the operation failed.
+    What a get found, or the revision of a write (0 if it is no longer known), or within an exception why the operation failed.
 
     Attributes:
      - value
@@ -568,11 +590,11 @@ class Page(object):
             if fid == 1:
                 if ftype == TType.LIST:
                     self.items = []
-                    (_etype3, _size0) = iprot.readListBegin()
-                    for _i4 in range(_size0):
-                        _elem5 = Item()
-                        _elem5.read(iprot)
-                        self.items.append(_elem5)
+                    (_etype10, _size7) = iprot.readListBegin()
+                    for _i11 in range(_size7):
+                        _elem12 = Item()
+                        _elem12.read(iprot)
+                        self.items.append(_elem12)
                     iprot.readListEnd()
                 else:
                     iprot.skip(ftype)
@@ -599,8 +621,8 @@ class Page(object):
         if self.items is not None:
             oprot.writeFieldBegin('items', TType.LIST, 1)
             oprot.writeListBegin(TType.STRUCT, len(self.items))
-            for iter6 in self.items:
-                iter6.write(oprot)
+            for iter13 in self.items:
+                iter13.write(oprot)
             oprot.writeListEnd()
             oprot.writeFieldEnd()
         if self.nextAfter is not None:
@@ -729,11 +751,11 @@ class TxnReply(object):
             elif fid == 2:
                 if ftype == TType.LIST:
                     self.results = []
-                    (_etype10, _size7) = iprot.readListBegin()
-                    for _i11 in range(_size7):
-                        _elem12 = OpReply()
-                        _elem12.read(iprot)
-                        self.results.append(_elem12)
+                    (_etype17, _size14) = iprot.readListBegin()
+                    for _i18 in range(_size14):
+                        _elem19 = OpReply()
+                        _elem19.read(iprot)
+                        self.results.append(_elem19)
                     iprot.readListEnd()
                 else:
                     iprot.skip(ftype)
@@ -754,8 +776,8 @@ class TxnReply(object):
         if self.results is not None:
             oprot.writeFieldBegin('results', TType.LIST, 2)
             oprot.writeListBegin(TType.STRUCT, len(self.results))
-            for iter13 in self.results:
-                iter13.write(oprot)
+            for iter20 in self.results:
+                iter20.write(oprot)
             oprot.writeListEnd()
             oprot.writeFieldEnd()
         oprot.writeFieldStop()
@@ -884,11 +906,11 @@ class Events(object):
             if fid == 1:
                 if ftype == TType.LIST:
                     self.events = []
-                    (_etype17, _size14) = iprot.readListBegin()
-                    for _i18 in range(_size14):
-                        _elem19 = Event()
-                        _elem19.read(iprot)
-                        self.events.append(_elem19)
+                    (_etype24, _size21) = iprot.readListBegin()
+                    for _i25 in range(_size21):
+                        _elem26 = Event()
+                        _elem26.read(iprot)
+                        self.events.append(_elem26)
                     iprot.readListEnd()
                 else:
                     iprot.skip(ftype)
@@ -910,8 +932,8 @@ class Events(object):
         if self.events is not None:
             oprot.writeFieldBegin('events', TType.LIST, 1)
             oprot.writeListBegin(TType.STRUCT, len(self.events))
-            for iter20 in self.events:
-                iter20.write(oprot)
+            for iter27 in self.events:
+                iter27.write(oprot)
             oprot.writeListEnd()
             oprot.writeFieldEnd()
         if self.cursor is not None:
@@ -965,20 +987,20 @@ class Leaders(object):
             if fid == 1:
                 if ftype == TType.LIST:
                     self.byGroup = []
-                    (_etype24, _size21) = iprot.readListBegin()
-                    for _i25 in range(_size21):
-                        _elem26 = iprot.readString().decode('utf-8', errors='replace') if sys.version_info[0] == 2 else iprot.readString()
-                        self.byGroup.append(_elem26)
+                    (_etype31, _size28) = iprot.readListBegin()
+                    for _i32 in range(_size28):
+                        _elem33 = iprot.readString().decode('utf-8', errors='replace') if sys.version_info[0] == 2 else iprot.readString()
+                        self.byGroup.append(_elem33)
                     iprot.readListEnd()
                 else:
                     iprot.skip(ftype)
             elif fid == 2:
                 if ftype == TType.LIST:
                     self.nodes = []
-                    (_etype30, _size27) = iprot.readListBegin()
-                    for _i31 in range(_size27):
-                        _elem32 = iprot.readString().decode('utf-8', errors='replace') if sys.version_info[0] == 2 else iprot.readString()
-                        self.nodes.append(_elem32)
+                    (_etype37, _size34) = iprot.readListBegin()
+                    for _i38 in range(_size34):
+                        _elem39 = iprot.readString().decode('utf-8', errors='replace') if sys.version_info[0] == 2 else iprot.readString()
+                        self.nodes.append(_elem39)
                     iprot.readListEnd()
                 else:
                     iprot.skip(ftype)
@@ -1000,15 +1022,15 @@ class Leaders(object):
         if self.byGroup is not None:
             oprot.writeFieldBegin('byGroup', TType.LIST, 1)
             oprot.writeListBegin(TType.STRING, len(self.byGroup))
-            for iter33 in self.byGroup:
-                oprot.writeString(iter33.encode('utf-8') if sys.version_info[0] == 2 else iter33)
+            for iter40 in self.byGroup:
+                oprot.writeString(iter40.encode('utf-8') if sys.version_info[0] == 2 else iter40)
             oprot.writeListEnd()
             oprot.writeFieldEnd()
         if self.nodes is not None:
             oprot.writeFieldBegin('nodes', TType.LIST, 2)
             oprot.writeListBegin(TType.STRING, len(self.nodes))
-            for iter34 in self.nodes:
-                oprot.writeString(iter34.encode('utf-8') if sys.version_info[0] == 2 else iter34)
+            for iter41 in self.nodes:
+                oprot.writeString(iter41.encode('utf-8') if sys.version_info[0] == 2 else iter41)
             oprot.writeListEnd()
             oprot.writeFieldEnd()
         if self.keyTags is not None:
@@ -1039,6 +1061,7 @@ KeyValueException.thrift_spec = (
     (3, TType.I64, 'revision', None, None, ),  # 3
     (4, TType.BOOL, 'retryable', None, None, ),  # 4
     (5, TType.BOOL, 'historyGone', None, None, ),  # 5
+    (6, TType.LIST, 'replies', (TType.STRUCT, [OpReply, None], False), None, ),  # 6
 )
 all_structs.append(Value)
 Value.thrift_spec = (

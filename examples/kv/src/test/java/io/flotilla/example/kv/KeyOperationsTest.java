@@ -2,6 +2,7 @@ package io.flotilla.example.kv;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.example.kv.api.KeyGroups;
 import io.flotilla.example.kv.client.BatchException;
@@ -11,6 +12,7 @@ import io.flotilla.example.kv.rpc.ThriftLimits;
 import io.flotilla.example.kv.rpc.ThriftServer;
 import io.flotilla.example.kv.store.KvCommand;
 import io.flotilla.example.kv.thrift.Item;
+import io.flotilla.example.kv.thrift.KeyValue;
 import io.flotilla.example.kv.thrift.KeyValueException;
 import io.flotilla.example.kv.thrift.Op;
 import io.flotilla.example.kv.thrift.OpKind;
@@ -32,6 +34,11 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.thrift.TException;
+import org.apache.thrift.protocol.TBinaryProtocol;
+import org.apache.thrift.transport.TSocket;
+import org.apache.thrift.transport.TTransport;
+import org.apache.thrift.transport.layered.TFramedTransport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -156,6 +163,30 @@ class KeyOperationsTest extends NodesTestBase {
                                 .extracting(OpReply::isSetFailure)
                                 .containsExactly(true, true, false);
                     });
+        }
+    }
+
+    @Test
+    void partlyFailedBatchThrowsInAGeneratedThriftClient() throws TException {
+        nodes.start(nodes.members(1) + " --groups=2", 1);
+        nodes.succeeds(1, "put", "a", "v".repeat(600_000));
+        String address = nodes.thrift(1);
+        int port = Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
+        try (TTransport transport = new TFramedTransport(new TSocket("127.0.0.1", port))) {
+            transport.open();
+            KeyValue.Client client = new KeyValue.Client(new TBinaryProtocol(transport));
+
+            assertThatThrownBy(() -> client.batch(List.of(Ops.get("a"), Ops.get("a"), Ops.put("d", bytes("2")))))
+                    .isInstanceOfSatisfying(KeyValueException.class, partial -> {
+                        assertThat(partial.getMessage()).contains("2 of 3 operations failed", "get fewer keys");
+                        assertThat(partial.getOutcome()).hasToString("UNKNOWN");
+                        assertThat(partial.isRetryable()).isFalse();
+                        assertThat(partial.getReplies())
+                                .extracting(OpReply::isSetFailure)
+                                .containsExactly(true, true, false);
+                    });
+            assertThat(client.batch(List.of(Ops.get("d"))).getFirst().getValue())
+                    .isEqualTo(bytes("2"));
         }
     }
 

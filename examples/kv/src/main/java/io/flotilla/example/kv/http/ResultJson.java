@@ -2,7 +2,7 @@ package io.flotilla.example.kv.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.flotilla.Outcome;
+import io.flotilla.example.kv.api.BatchFailure;
 import io.flotilla.example.kv.api.Failure;
 import io.flotilla.example.kv.api.Json;
 import io.flotilla.example.kv.api.OpResult;
@@ -14,8 +14,6 @@ import io.flotilla.example.kv.store.KvTxn;
 import io.flotilla.example.kv.store.KvValue;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
-import java.util.stream.IntStream;
 
 /** The JSON of results that can contain values. */
 final class ResultJson {
@@ -39,28 +37,18 @@ final class ResultJson {
      * which stock clients neither accept nor repeat.
      */
     static Response ofBatch(List<KvBatch.Op> ops, List<OpResult> results) {
-        List<Failure> failures =
-                results.stream().map(OpResult::failure).filter(Objects::nonNull).toList();
-        boolean hasNoEffect =
-                IntStream.range(0, ops.size()).allMatch(i -> ops.get(i).isGet() || isRefused(results.get(i)));
-        if (!failures.isEmpty() && failures.size() == ops.size() && hasNoEffect) {
-            return Failures.toResponse(failures.get(0));
+        BatchFailure failed = BatchFailure.of(ops, results);
+        if (failed != null && failed.isWhollyRefused()) {
+            return Failures.toResponse(failed.failures().getFirst());
         }
         Body.Builder json = new Body.Builder()
                 .add(
-                        failures.isEmpty()
+                        failed == null
                                 ? SUCCESS
-                                : "{\"code\":" + PARTLY_FAILED + ",\"msg\":\"" + failures.size() + " of " + ops.size()
-                                        + " operations failed\",\"outcome\":\""
-                                        + (hasNoEffect ? "not_applied" : "unknown") + "\",\"result\":");
+                                : "{\"code\":" + PARTLY_FAILED + ",\"msg\":\"" + failed.summary() + "\",\"outcome\":\""
+                                        + failed.outcome().name().toLowerCase(Locale.ROOT) + "\",\"result\":");
         addResults(json, ops, results);
-        return Response.json(
-                failures.isEmpty() ? 200 : PARTLY_FAILED, json.add("}").build());
-    }
-
-    private static boolean isRefused(OpResult result) {
-        Failure failure = result.failure();
-        return failure != null && failure.outcome() == Outcome.NOT_APPLIED;
+        return Response.json(failed == null ? 200 : PARTLY_FAILED, json.add("}").build());
     }
 
     static Response ofTxn(KvTxn txn, TxnResult result) {

@@ -8,6 +8,7 @@ import static io.flotilla.example.kv.rpc.ThriftValues.value;
 import static java.util.Objects.requireNonNullElse;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.example.kv.api.BatchFailure;
 import io.flotilla.example.kv.api.Caller;
 import io.flotilla.example.kv.api.Failure;
 import io.flotilla.example.kv.api.KeyWait;
@@ -239,15 +240,21 @@ final class Calls {
         return startAuthorized(caller, role, () -> {
                     List<KvBatch.Op> checked = RequestLimits.checkedBatch(
                             ops.stream().map(ThriftValues::toBatchOp).toList());
-                    return respond(permit -> service.batch(checked, permit), results -> batchReply(call, results));
+                    return respond(
+                            permit -> service.batch(checked, permit), results -> batchReply(call, checked, results));
                 })
                 .exceptionally(thrown -> failed(
                         call, new KeyValue.batch_result().setFailure(toThriftException(Failure.ofWrite(thrown)))));
     }
 
-    private static Reply batchReply(TMessage call, List<OpResult> results) {
+    private static Reply batchReply(TMessage call, List<KvBatch.Op> ops, List<OpResult> results) {
         List<OpReply> replies = results.stream().map(ThriftValues::toOpReply).toList();
-        return Reply.result(call, new KeyValue.batch_result().setSuccess(replies), ReplySizes.of(results));
+        BatchFailure failed = BatchFailure.of(ops, results);
+        KeyValue.batch_result result = new KeyValue.batch_result();
+        return Reply.result(
+                call,
+                failed == null ? result.setSuccess(replies) : result.setFailure(toThriftException(failed, replies)),
+                ReplySizes.of(results));
     }
 
     private CompletableFuture<Reply> scan(TMessage call, KeyValue.scan_args arguments, Caller caller) {

@@ -1,6 +1,7 @@
 package io.flotilla.example.kv.rpc;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.example.kv.api.BatchFailure;
 import io.flotilla.example.kv.api.Failure;
 import io.flotilla.example.kv.api.HistoryGoneException;
 import io.flotilla.example.kv.api.KvService;
@@ -127,6 +128,15 @@ final class ThriftValues {
                         Outcome.valueOf(failure.outcome().name()), failure.message())
                 .setRetryable(failure.isRetryable());
         return failure.cause() instanceof HistoryGoneException ? exception.setHistoryGone(true) : exception;
+    }
+
+    static KeyValueException toThriftException(BatchFailure failed, List<OpReply> replies) {
+        return new KeyValueException(
+                        Outcome.valueOf(failed.outcome().name()),
+                        failed.summary() + ", the first with: "
+                                + failed.failures().getFirst().message() + "; see replies for each result")
+                .setRetryable(failed.isRetryable())
+                .setReplies(replies);
     }
 
     static KvTxn toTxn(KeyValue.txn_args arguments) {

@@ -419,14 +419,14 @@ public class Events implements org.apache.thrift.TBase<Events, Events._Fields>, 
           case 1: // EVENTS
             if (schemeField.type == org.apache.thrift.protocol.TType.LIST) {
               {
-                org.apache.thrift.protocol.TList _list16 = iprot.readListBegin();
-                struct.events = new java.util.ArrayList<Event>(_list16.size);
-                @org.apache.thrift.annotation.Nullable Event _elem17;
-                for (int _i18 = 0; _i18 < _list16.size; ++_i18)
+                org.apache.thrift.protocol.TList _list24 = iprot.readListBegin();
+                struct.events = new java.util.ArrayList<Event>(_list24.size);
+                @org.apache.thrift.annotation.Nullable Event _elem25;
+                for (int _i26 = 0; _i26 < _list24.size; ++_i26)
                 {
-                  _elem17 = new Event();
-                  _elem17.read(iprot);
-                  struct.events.add(_elem17);
+                  _elem25 = new Event();
+                  _elem25.read(iprot);
+                  struct.events.add(_elem25);
                 }
                 iprot.readListEnd();
               }
@@ -463,9 +463,9 @@ public class Events implements org.apache.thrift.TBase<Events, Events._Fields>, 
         oprot.writeFieldBegin(EVENTS_FIELD_DESC);
         {
           oprot.writeListBegin(new org.apache.thrift.protocol.TList(org.apache.thrift.protocol.TType.STRUCT, struct.events.size()));
-          for (Event _iter19 : struct.events)
+          for (Event _iter27 : struct.events)
           {
-            _iter19.write(oprot);
+            _iter27.write(oprot);
           }
           oprot.writeListEnd();
         }
@@ -505,9 +505,9 @@ public class Events implements org.apache.thrift.TBase<Events, Events._Fields>, 
       if (struct.isSetEvents()) {
         {
           oprot.writeI32(struct.events.size());
-          for (Event _iter20 : struct.events)
+          for (Event _iter28 : struct.events)
           {
-            _iter20.write(oprot);
+            _iter28.write(oprot);
           }
         }
       }
@@ -522,14 +522,14 @@ public class Events implements org.apache.thrift.TBase<Events, Events._Fields>, 
       java.util.BitSet incoming = iprot.readBitSet(2);
       if (incoming.get(0)) {
         {
-          org.apache.thrift.protocol.TList _list21 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRUCT);
-          struct.events = new java.util.ArrayList<Event>(_list21.size);
-          @org.apache.thrift.annotation.Nullable Event _elem22;
-          for (int _i23 = 0; _i23 < _list21.size; ++_i23)
+          org.apache.thrift.protocol.TList _list29 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRUCT);
+          struct.events = new java.util.ArrayList<Event>(_list29.size);
+          @org.apache.thrift.annotation.Nullable Event _elem30;
+          for (int _i31 = 0; _i31 < _list29.size; ++_i31)
           {
-            _elem22 = new Event();
-            _elem22.read(iprot);
-            struct.events.add(_elem22);
+            _elem30 = new Event();
+            _elem30.read(iprot);
+            struct.events.add(_elem30);
           }
         }
         struct.setEventsIsSet(true);

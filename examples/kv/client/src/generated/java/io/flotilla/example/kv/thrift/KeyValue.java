@@ -56,7 +56,7 @@ public class KeyValue {
     public long removeIf(java.nio.ByteBuffer key, long ifRevision) throws KeyValueException, org.apache.thrift.TException;
 
     /**
-     * Runs up to 1,000 operations, atomically within each group but not across groups. Each has its own reply.
+     * Runs up to 1,000 operations, atomically within each group but not across groups. If any fails, it throws, with all replies.
      * 
      * @param ops
      */
@@ -6033,14 +6033,14 @@ public class KeyValue {
             case 1: // OPS
               if (schemeField.type == org.apache.thrift.protocol.TType.LIST) {
                 {
-                  org.apache.thrift.protocol.TList _list40 = iprot.readListBegin();
-                  struct.ops = new java.util.ArrayList<Op>(_list40.size);
-                  @org.apache.thrift.annotation.Nullable Op _elem41;
-                  for (int _i42 = 0; _i42 < _list40.size; ++_i42)
+                  org.apache.thrift.protocol.TList _list48 = iprot.readListBegin();
+                  struct.ops = new java.util.ArrayList<Op>(_list48.size);
+                  @org.apache.thrift.annotation.Nullable Op _elem49;
+                  for (int _i50 = 0; _i50 < _list48.size; ++_i50)
                   {
-                    _elem41 = new Op();
-                    _elem41.read(iprot);
-                    struct.ops.add(_elem41);
+                    _elem49 = new Op();
+                    _elem49.read(iprot);
+                    struct.ops.add(_elem49);
                   }
                   iprot.readListEnd();
                 }
@@ -6069,9 +6069,9 @@ public class KeyValue {
           oprot.writeFieldBegin(OPS_FIELD_DESC);
           {
             oprot.writeListBegin(new org.apache.thrift.protocol.TList(org.apache.thrift.protocol.TType.STRUCT, struct.ops.size()));
-            for (Op _iter43 : struct.ops)
+            for (Op _iter51 : struct.ops)
             {
-              _iter43.write(oprot);
+              _iter51.write(oprot);
             }
             oprot.writeListEnd();
           }
@@ -6103,9 +6103,9 @@ public class KeyValue {
         if (struct.isSetOps()) {
           {
             oprot.writeI32(struct.ops.size());
-            for (Op _iter44 : struct.ops)
+            for (Op _iter52 : struct.ops)
             {
-              _iter44.write(oprot);
+              _iter52.write(oprot);
             }
           }
         }
@@ -6117,14 +6117,14 @@ public class KeyValue {
         java.util.BitSet incoming = iprot.readBitSet(1);
         if (incoming.get(0)) {
           {
-            org.apache.thrift.protocol.TList _list45 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRUCT);
-            struct.ops = new java.util.ArrayList<Op>(_list45.size);
-            @org.apache.thrift.annotation.Nullable Op _elem46;
-            for (int _i47 = 0; _i47 < _list45.size; ++_i47)
+            org.apache.thrift.protocol.TList _list53 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRUCT);
+            struct.ops = new java.util.ArrayList<Op>(_list53.size);
+            @org.apache.thrift.annotation.Nullable Op _elem54;
+            for (int _i55 = 0; _i55 < _list53.size; ++_i55)
             {
-              _elem46 = new Op();
-              _elem46.read(iprot);
-              struct.ops.add(_elem46);
+              _elem54 = new Op();
+              _elem54.read(iprot);
+              struct.ops.add(_elem54);
             }
           }
           struct.setOpsIsSet(true);
@@ -6534,14 +6534,14 @@ public class KeyValue {
             case 0: // SUCCESS
               if (schemeField.type == org.apache.thrift.protocol.TType.LIST) {
                 {
-                  org.apache.thrift.protocol.TList _list48 = iprot.readListBegin();
-                  struct.success = new java.util.ArrayList<OpReply>(_list48.size);
-                  @org.apache.thrift.annotation.Nullable OpReply _elem49;
-                  for (int _i50 = 0; _i50 < _list48.size; ++_i50)
+                  org.apache.thrift.protocol.TList _list56 = iprot.readListBegin();
+                  struct.success = new java.util.ArrayList<OpReply>(_list56.size);
+                  @org.apache.thrift.annotation.Nullable OpReply _elem57;
+                  for (int _i58 = 0; _i58 < _list56.size; ++_i58)
                   {
-                    _elem49 = new OpReply();
-                    _elem49.read(iprot);
-                    struct.success.add(_elem49);
+                    _elem57 = new OpReply();
+                    _elem57.read(iprot);
+                    struct.success.add(_elem57);
                   }
                   iprot.readListEnd();
                 }
@@ -6579,9 +6579,9 @@ public class KeyValue {
           oprot.writeFieldBegin(SUCCESS_FIELD_DESC);
           {
             oprot.writeListBegin(new org.apache.thrift.protocol.TList(org.apache.thrift.protocol.TType.STRUCT, struct.success.size()));
-            for (OpReply _iter51 : struct.success)
+            for (OpReply _iter59 : struct.success)
             {
-              _iter51.write(oprot);
+              _iter59.write(oprot);
             }
             oprot.writeListEnd();
           }
@@ -6621,9 +6621,9 @@ public class KeyValue {
         if (struct.isSetSuccess()) {
           {
             oprot.writeI32(struct.success.size());
-            for (OpReply _iter52 : struct.success)
+            for (OpReply _iter60 : struct.success)
             {
-              _iter52.write(oprot);
+              _iter60.write(oprot);
             }
           }
         }
@@ -6638,14 +6638,14 @@ public class KeyValue {
         java.util.BitSet incoming = iprot.readBitSet(2);
         if (incoming.get(0)) {
           {
-            org.apache.thrift.protocol.TList _list53 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRUCT);
-            struct.success = new java.util.ArrayList<OpReply>(_list53.size);
-            @org.apache.thrift.annotation.Nullable OpReply _elem54;
-            for (int _i55 = 0; _i55 < _list53.size; ++_i55)
+            org.apache.thrift.protocol.TList _list61 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRUCT);
+            struct.success = new java.util.ArrayList<OpReply>(_list61.size);
+            @org.apache.thrift.annotation.Nullable OpReply _elem62;
+            for (int _i63 = 0; _i63 < _list61.size; ++_i63)
             {
-              _elem54 = new OpReply();
-              _elem54.read(iprot);
-              struct.success.add(_elem54);
+              _elem62 = new OpReply();
+              _elem62.read(iprot);
+              struct.success.add(_elem62);
             }
           }
           struct.setSuccessIsSet(true);
@@ -9511,14 +9511,14 @@ public class KeyValue {
             case 1: // COMPARISONS
               if (schemeField.type == org.apache.thrift.protocol.TType.LIST) {
                 {
-                  org.apache.thrift.protocol.TList _list56 = iprot.readListBegin();
-                  struct.comparisons = new java.util.ArrayList<Comparison>(_list56.size);
-                  @org.apache.thrift.annotation.Nullable Comparison _elem57;
-                  for (int _i58 = 0; _i58 < _list56.size; ++_i58)
+                  org.apache.thrift.protocol.TList _list64 = iprot.readListBegin();
+                  struct.comparisons = new java.util.ArrayList<Comparison>(_list64.size);
+                  @org.apache.thrift.annotation.Nullable Comparison _elem65;
+                  for (int _i66 = 0; _i66 < _list64.size; ++_i66)
                   {
-                    _elem57 = new Comparison();
-                    _elem57.read(iprot);
-                    struct.comparisons.add(_elem57);
+                    _elem65 = new Comparison();
+                    _elem65.read(iprot);
+                    struct.comparisons.add(_elem65);
                   }
                   iprot.readListEnd();
                 }
@@ -9530,14 +9530,14 @@ public class KeyValue {
             case 2: // THEN_OPS
               if (schemeField.type == org.apache.thrift.protocol.TType.LIST) {
                 {
-                  org.apache.thrift.protocol.TList _list59 = iprot.readListBegin();
-                  struct.thenOps = new java.util.ArrayList<Op>(_list59.size);
-                  @org.apache.thrift.annotation.Nullable Op _elem60;
-                  for (int _i61 = 0; _i61 < _list59.size; ++_i61)
+                  org.apache.thrift.protocol.TList _list67 = iprot.readListBegin();
+                  struct.thenOps = new java.util.ArrayList<Op>(_list67.size);
+                  @org.apache.thrift.annotation.Nullable Op _elem68;
+                  for (int _i69 = 0; _i69 < _list67.size; ++_i69)
                   {
-                    _elem60 = new Op();
-                    _elem60.read(iprot);
-                    struct.thenOps.add(_elem60);
+                    _elem68 = new Op();
+                    _elem68.read(iprot);
+                    struct.thenOps.add(_elem68);
                   }
                   iprot.readListEnd();
                 }
@@ -9549,14 +9549,14 @@ public class KeyValue {
             case 3: // ELSE_OPS
               if (schemeField.type == org.apache.thrift.protocol.TType.LIST) {
                 {
-                  org.apache.thrift.protocol.TList _list62 = iprot.readListBegin();
-                  struct.elseOps = new java.util.ArrayList<Op>(_list62.size);
-                  @org.apache.thrift.annotation.Nullable Op _elem63;
-                  for (int _i64 = 0; _i64 < _list62.size; ++_i64)
+                  org.apache.thrift.protocol.TList _list70 = iprot.readListBegin();
+                  struct.elseOps = new java.util.ArrayList<Op>(_list70.size);
+                  @org.apache.thrift.annotation.Nullable Op _elem71;
+                  for (int _i72 = 0; _i72 < _list70.size; ++_i72)
                   {
-                    _elem63 = new Op();
-                    _elem63.read(iprot);
-                    struct.elseOps.add(_elem63);
+                    _elem71 = new Op();
+                    _elem71.read(iprot);
+                    struct.elseOps.add(_elem71);
                   }
                   iprot.readListEnd();
                 }
@@ -9585,9 +9585,9 @@ public class KeyValue {
           oprot.writeFieldBegin(COMPARISONS_FIELD_DESC);
           {
             oprot.writeListBegin(new org.apache.thrift.protocol.TList(org.apache.thrift.protocol.TType.STRUCT, struct.comparisons.size()));
-            for (Comparison _iter65 : struct.comparisons)
+            for (Comparison _iter73 : struct.comparisons)
             {
-              _iter65.write(oprot);
+              _iter73.write(oprot);
             }
             oprot.writeListEnd();
           }
@@ -9597,9 +9597,9 @@ public class KeyValue {
           oprot.writeFieldBegin(THEN_OPS_FIELD_DESC);
           {
             oprot.writeListBegin(new org.apache.thrift.protocol.TList(org.apache.thrift.protocol.TType.STRUCT, struct.thenOps.size()));
-            for (Op _iter66 : struct.thenOps)
+            for (Op _iter74 : struct.thenOps)
             {
-              _iter66.write(oprot);
+              _iter74.write(oprot);
             }
             oprot.writeListEnd();
           }
@@ -9609,9 +9609,9 @@ public class KeyValue {
           oprot.writeFieldBegin(ELSE_OPS_FIELD_DESC);
           {
             oprot.writeListBegin(new org.apache.thrift.protocol.TList(org.apache.thrift.protocol.TType.STRUCT, struct.elseOps.size()));
-            for (Op _iter67 : struct.elseOps)
+            for (Op _iter75 : struct.elseOps)
             {
-              _iter67.write(oprot);
+              _iter75.write(oprot);
             }
             oprot.writeListEnd();
           }
@@ -9649,27 +9649,27 @@ public class KeyValue {
         if (struct.isSetComparisons()) {
           {
             oprot.writeI32(struct.comparisons.size());
-            for (Comparison _iter68 : struct.comparisons)
+            for (Comparison _iter76 : struct.comparisons)
             {
-              _iter68.write(oprot);
+              _iter76.write(oprot);
             }
           }
         }
         if (struct.isSetThenOps()) {
           {
             oprot.writeI32(struct.thenOps.size());
-            for (Op _iter69 : struct.thenOps)
+            for (Op _iter77 : struct.thenOps)
             {
-              _iter69.write(oprot);
+              _iter77.write(oprot);
             }
           }
         }
         if (struct.isSetElseOps()) {
           {
             oprot.writeI32(struct.elseOps.size());
-            for (Op _iter70 : struct.elseOps)
+            for (Op _iter78 : struct.elseOps)
             {
-              _iter70.write(oprot);
+              _iter78.write(oprot);
             }
           }
         }
@@ -9681,42 +9681,42 @@ public class KeyValue {
         java.util.BitSet incoming = iprot.readBitSet(3);
         if (incoming.get(0)) {
           {
-            org.apache.thrift.protocol.TList _list71 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRUCT);
-            struct.comparisons = new java.util.ArrayList<Comparison>(_list71.size);
-            @org.apache.thrift.annotation.Nullable Comparison _elem72;
-            for (int _i73 = 0; _i73 < _list71.size; ++_i73)
+            org.apache.thrift.protocol.TList _list79 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRUCT);
+            struct.comparisons = new java.util.ArrayList<Comparison>(_list79.size);
+            @org.apache.thrift.annotation.Nullable Comparison _elem80;
+            for (int _i81 = 0; _i81 < _list79.size; ++_i81)
             {
-              _elem72 = new Comparison();
-              _elem72.read(iprot);
-              struct.comparisons.add(_elem72);
+              _elem80 = new Comparison();
+              _elem80.read(iprot);
+              struct.comparisons.add(_elem80);
             }
           }
           struct.setComparisonsIsSet(true);
         }
         if (incoming.get(1)) {
           {
-            org.apache.thrift.protocol.TList _list74 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRUCT);
-            struct.thenOps = new java.util.ArrayList<Op>(_list74.size);
-            @org.apache.thrift.annotation.Nullable Op _elem75;
-            for (int _i76 = 0; _i76 < _list74.size; ++_i76)
+            org.apache.thrift.protocol.TList _list82 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRUCT);
+            struct.thenOps = new java.util.ArrayList<Op>(_list82.size);
+            @org.apache.thrift.annotation.Nullable Op _elem83;
+            for (int _i84 = 0; _i84 < _list82.size; ++_i84)
             {
-              _elem75 = new Op();
-              _elem75.read(iprot);
-              struct.thenOps.add(_elem75);
+              _elem83 = new Op();
+              _elem83.read(iprot);
+              struct.thenOps.add(_elem83);
             }
           }
           struct.setThenOpsIsSet(true);
         }
         if (incoming.get(2)) {
           {
-            org.apache.thrift.protocol.TList _list77 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRUCT);
-            struct.elseOps = new java.util.ArrayList<Op>(_list77.size);
-            @org.apache.thrift.annotation.Nullable Op _elem78;
-            for (int _i79 = 0; _i79 < _list77.size; ++_i79)
+            org.apache.thrift.protocol.TList _list85 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRUCT);
+            struct.elseOps = new java.util.ArrayList<Op>(_list85.size);
+            @org.apache.thrift.annotation.Nullable Op _elem86;
+            for (int _i87 = 0; _i87 < _list85.size; ++_i87)
             {
-              _elem78 = new Op();
-              _elem78.read(iprot);
-              struct.elseOps.add(_elem78);
+              _elem86 = new Op();
+              _elem86.read(iprot);
+              struct.elseOps.add(_elem86);
             }
           }
           struct.setElseOpsIsSet(true);

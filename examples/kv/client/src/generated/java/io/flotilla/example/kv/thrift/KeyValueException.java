@@ -18,6 +18,7 @@ public class KeyValueException extends org.apache.thrift.TException implements o
   private static final org.apache.thrift.protocol.TField REVISION_FIELD_DESC = new org.apache.thrift.protocol.TField("revision", org.apache.thrift.protocol.TType.I64, (short)3);
   private static final org.apache.thrift.protocol.TField RETRYABLE_FIELD_DESC = new org.apache.thrift.protocol.TField("retryable", org.apache.thrift.protocol.TType.BOOL, (short)4);
   private static final org.apache.thrift.protocol.TField HISTORY_GONE_FIELD_DESC = new org.apache.thrift.protocol.TField("historyGone", org.apache.thrift.protocol.TType.BOOL, (short)5);
+  private static final org.apache.thrift.protocol.TField REPLIES_FIELD_DESC = new org.apache.thrift.protocol.TField("replies", org.apache.thrift.protocol.TType.LIST, (short)6);
 
   private static final org.apache.thrift.scheme.SchemeFactory STANDARD_SCHEME_FACTORY = new KeyValueExceptionStandardSchemeFactory();
   private static final org.apache.thrift.scheme.SchemeFactory TUPLE_SCHEME_FACTORY = new KeyValueExceptionTupleSchemeFactory();
@@ -40,6 +41,10 @@ public class KeyValueException extends org.apache.thrift.TException implements o
    * Whether a watch has failed because the history after its cursor is gone. Scan again.
    */
   public boolean historyGone; // optional
+  /**
+   * Set if operations of a batch have failed: the result or the failure of each. Others may have taken effect.
+   */
+  public @org.apache.thrift.annotation.Nullable java.util.List<OpReply> replies; // optional
 
   /** The set of fields this struct contains, along with convenience methods for finding and manipulating them. */
   public enum _Fields implements org.apache.thrift.TFieldIdEnum {
@@ -60,7 +65,11 @@ public class KeyValueException extends org.apache.thrift.TException implements o
     /**
      * Whether a watch has failed because the history after its cursor is gone. Scan again.
      */
-    HISTORY_GONE((short)5, "historyGone");
+    HISTORY_GONE((short)5, "historyGone"),
+    /**
+     * Set if operations of a batch have failed: the result or the failure of each. Others may have taken effect.
+     */
+    REPLIES((short)6, "replies");
 
     private static final java.util.Map<java.lang.String, _Fields> byName = new java.util.HashMap<java.lang.String, _Fields>();
 
@@ -86,6 +95,8 @@ public class KeyValueException extends org.apache.thrift.TException implements o
           return RETRYABLE;
         case 5: // HISTORY_GONE
           return HISTORY_GONE;
+        case 6: // REPLIES
+          return REPLIES;
         default:
           return null;
       }
@@ -133,7 +144,7 @@ public class KeyValueException extends org.apache.thrift.TException implements o
   private static final int __RETRYABLE_ISSET_ID = 1;
   private static final int __HISTORYGONE_ISSET_ID = 2;
   private byte __isset_bitfield = 0;
-  private static final _Fields optionals[] = {_Fields.REVISION,_Fields.RETRYABLE,_Fields.HISTORY_GONE};
+  private static final _Fields optionals[] = {_Fields.REVISION,_Fields.RETRYABLE,_Fields.HISTORY_GONE,_Fields.REPLIES};
   public static final java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> metaDataMap;
   static {
     java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> tmpMap = new java.util.EnumMap<_Fields, org.apache.thrift.meta_data.FieldMetaData>(_Fields.class);
@@ -147,6 +158,9 @@ public class KeyValueException extends org.apache.thrift.TException implements o
         new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.BOOL)));
     tmpMap.put(_Fields.HISTORY_GONE, new org.apache.thrift.meta_data.FieldMetaData("historyGone", org.apache.thrift.TFieldRequirementType.OPTIONAL, 
         new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.BOOL)));
+    tmpMap.put(_Fields.REPLIES, new org.apache.thrift.meta_data.FieldMetaData("replies", org.apache.thrift.TFieldRequirementType.OPTIONAL, 
+        new org.apache.thrift.meta_data.ListMetaData(org.apache.thrift.protocol.TType.LIST, 
+            new org.apache.thrift.meta_data.StructMetaData(org.apache.thrift.protocol.TType.STRUCT, OpReply.class))));
     metaDataMap = java.util.Collections.unmodifiableMap(tmpMap);
     org.apache.thrift.meta_data.FieldMetaData.addStructMetaDataMap(KeyValueException.class, metaDataMap);
   }
@@ -177,6 +191,13 @@ public class KeyValueException extends org.apache.thrift.TException implements o
     this.revision = other.revision;
     this.retryable = other.retryable;
     this.historyGone = other.historyGone;
+    if (other.isSetReplies()) {
+      java.util.List<OpReply> __this__replies = new java.util.ArrayList<OpReply>(other.replies.size());
+      for (OpReply other_element : other.replies) {
+        __this__replies.add(new OpReply(other_element));
+      }
+      this.replies = __this__replies;
+    }
   }
 
   @Override
@@ -194,6 +215,7 @@ public class KeyValueException extends org.apache.thrift.TException implements o
     this.retryable = false;
     setHistoryGoneIsSet(false);
     this.historyGone = false;
+    this.replies = null;
   }
 
   /**
@@ -341,6 +363,53 @@ public class KeyValueException extends org.apache.thrift.TException implements o
     __isset_bitfield = org.apache.thrift.EncodingUtils.setBit(__isset_bitfield, __HISTORYGONE_ISSET_ID, value);
   }
 
+  public int getRepliesSize() {
+    return (this.replies == null) ? 0 : this.replies.size();
+  }
+
+  @org.apache.thrift.annotation.Nullable
+  public java.util.Iterator<OpReply> getRepliesIterator() {
+    return (this.replies == null) ? null : this.replies.iterator();
+  }
+
+  public void addToReplies(OpReply elem) {
+    if (this.replies == null) {
+      this.replies = new java.util.ArrayList<OpReply>();
+    }
+    this.replies.add(elem);
+  }
+
+  /**
+   * Set if operations of a batch have failed: the result or the failure of each. Others may have taken effect.
+   */
+  @org.apache.thrift.annotation.Nullable
+  public java.util.List<OpReply> getReplies() {
+    return this.replies;
+  }
+
+  /**
+   * Set if operations of a batch have failed: the result or the failure of each. Others may have taken effect.
+   */
+  public KeyValueException setReplies(@org.apache.thrift.annotation.Nullable java.util.List<OpReply> replies) {
+    this.replies = replies;
+    return this;
+  }
+
+  public void unsetReplies() {
+    this.replies = null;
+  }
+
+  /** Returns true if field replies is set (has been assigned a value) and false otherwise */
+  public boolean isSetReplies() {
+    return this.replies != null;
+  }
+
+  public void setRepliesIsSet(boolean value) {
+    if (!value) {
+      this.replies = null;
+    }
+  }
+
   @Override
   public void setFieldValue(_Fields field, @org.apache.thrift.annotation.Nullable java.lang.Object value) {
     switch (field) {
@@ -384,6 +453,14 @@ public class KeyValueException extends org.apache.thrift.TException implements o
       }
       break;
 
+    case REPLIES:
+      if (value == null) {
+        unsetReplies();
+      } else {
+        setReplies((java.util.List<OpReply>)value);
+      }
+      break;
+
     }
   }
 
@@ -405,6 +482,9 @@ public class KeyValueException extends org.apache.thrift.TException implements o
 
     case HISTORY_GONE:
       return isHistoryGone();
+
+    case REPLIES:
+      return getReplies();
 
     }
     throw new java.lang.IllegalStateException();
@@ -428,6 +508,8 @@ public class KeyValueException extends org.apache.thrift.TException implements o
       return isSetRetryable();
     case HISTORY_GONE:
       return isSetHistoryGone();
+    case REPLIES:
+      return isSetReplies();
     }
     throw new java.lang.IllegalStateException();
   }
@@ -490,6 +572,15 @@ public class KeyValueException extends org.apache.thrift.TException implements o
         return false;
     }
 
+    boolean this_present_replies = true && this.isSetReplies();
+    boolean that_present_replies = true && that.isSetReplies();
+    if (this_present_replies || that_present_replies) {
+      if (!(this_present_replies && that_present_replies))
+        return false;
+      if (!this.replies.equals(that.replies))
+        return false;
+    }
+
     return true;
   }
 
@@ -516,6 +607,10 @@ public class KeyValueException extends org.apache.thrift.TException implements o
     hashCode = hashCode * 8191 + ((isSetHistoryGone()) ? 131071 : 524287);
     if (isSetHistoryGone())
       hashCode = hashCode * 8191 + ((historyGone) ? 131071 : 524287);
+
+    hashCode = hashCode * 8191 + ((isSetReplies()) ? 131071 : 524287);
+    if (isSetReplies())
+      hashCode = hashCode * 8191 + replies.hashCode();
 
     return hashCode;
   }
@@ -578,6 +673,16 @@ public class KeyValueException extends org.apache.thrift.TException implements o
         return lastComparison;
       }
     }
+    lastComparison = java.lang.Boolean.compare(isSetReplies(), other.isSetReplies());
+    if (lastComparison != 0) {
+      return lastComparison;
+    }
+    if (isSetReplies()) {
+      lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.replies, other.replies);
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+    }
     return 0;
   }
 
@@ -633,6 +738,16 @@ public class KeyValueException extends org.apache.thrift.TException implements o
       if (!first) sb.append(", ");
       sb.append("historyGone:");
       sb.append(this.historyGone);
+      first = false;
+    }
+    if (isSetReplies()) {
+      if (!first) sb.append(", ");
+      sb.append("replies:");
+      if (this.replies == null) {
+        sb.append("null");
+      } else {
+        sb.append(this.replies);
+      }
       first = false;
     }
     sb.append(")");
@@ -706,6 +821,25 @@ public class KeyValueException extends org.apache.thrift.TException implements o
               org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
             }
             break;
+          case 6: // REPLIES
+            if (schemeField.type == org.apache.thrift.protocol.TType.LIST) {
+              {
+                org.apache.thrift.protocol.TList _list0 = iprot.readListBegin();
+                struct.replies = new java.util.ArrayList<OpReply>(_list0.size);
+                @org.apache.thrift.annotation.Nullable OpReply _elem1;
+                for (int _i2 = 0; _i2 < _list0.size; ++_i2)
+                {
+                  _elem1 = new OpReply();
+                  _elem1.read(iprot);
+                  struct.replies.add(_elem1);
+                }
+                iprot.readListEnd();
+              }
+              struct.setRepliesIsSet(true);
+            } else { 
+              org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+            }
+            break;
           default:
             org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
         }
@@ -747,6 +881,20 @@ public class KeyValueException extends org.apache.thrift.TException implements o
         oprot.writeBool(struct.historyGone);
         oprot.writeFieldEnd();
       }
+      if (struct.replies != null) {
+        if (struct.isSetReplies()) {
+          oprot.writeFieldBegin(REPLIES_FIELD_DESC);
+          {
+            oprot.writeListBegin(new org.apache.thrift.protocol.TList(org.apache.thrift.protocol.TType.STRUCT, struct.replies.size()));
+            for (OpReply _iter3 : struct.replies)
+            {
+              _iter3.write(oprot);
+            }
+            oprot.writeListEnd();
+          }
+          oprot.writeFieldEnd();
+        }
+      }
       oprot.writeFieldStop();
       oprot.writeStructEnd();
     }
@@ -781,7 +929,10 @@ public class KeyValueException extends org.apache.thrift.TException implements o
       if (struct.isSetHistoryGone()) {
         optionals.set(4);
       }
-      oprot.writeBitSet(optionals, 5);
+      if (struct.isSetReplies()) {
+        optionals.set(5);
+      }
+      oprot.writeBitSet(optionals, 6);
       if (struct.isSetOutcome()) {
         oprot.writeI32(struct.outcome.getValue());
       }
@@ -797,12 +948,21 @@ public class KeyValueException extends org.apache.thrift.TException implements o
       if (struct.isSetHistoryGone()) {
         oprot.writeBool(struct.historyGone);
       }
+      if (struct.isSetReplies()) {
+        {
+          oprot.writeI32(struct.replies.size());
+          for (OpReply _iter4 : struct.replies)
+          {
+            _iter4.write(oprot);
+          }
+        }
+      }
     }
 
     @Override
     public void read(org.apache.thrift.protocol.TProtocol prot, KeyValueException struct) throws org.apache.thrift.TException {
       org.apache.thrift.protocol.TTupleProtocol iprot = (org.apache.thrift.protocol.TTupleProtocol) prot;
-      java.util.BitSet incoming = iprot.readBitSet(5);
+      java.util.BitSet incoming = iprot.readBitSet(6);
       if (incoming.get(0)) {
         struct.outcome = io.flotilla.example.kv.thrift.Outcome.findByValue(iprot.readI32());
         struct.setOutcomeIsSet(true);
@@ -822,6 +982,20 @@ public class KeyValueException extends org.apache.thrift.TException implements o
       if (incoming.get(4)) {
         struct.historyGone = iprot.readBool();
         struct.setHistoryGoneIsSet(true);
+      }
+      if (incoming.get(5)) {
+        {
+          org.apache.thrift.protocol.TList _list5 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRUCT);
+          struct.replies = new java.util.ArrayList<OpReply>(_list5.size);
+          @org.apache.thrift.annotation.Nullable OpReply _elem6;
+          for (int _i7 = 0; _i7 < _list5.size; ++_i7)
+          {
+            _elem6 = new OpReply();
+            _elem6.read(iprot);
+            struct.replies.add(_elem6);
+          }
+        }
+        struct.setRepliesIsSet(true);
       }
     }
   }

@@ -537,13 +537,13 @@ public class Leaders implements org.apache.thrift.TBase<Leaders, Leaders._Fields
           case 1: // BY_GROUP
             if (schemeField.type == org.apache.thrift.protocol.TType.LIST) {
               {
-                org.apache.thrift.protocol.TList _list24 = iprot.readListBegin();
-                struct.byGroup = new java.util.ArrayList<java.lang.String>(_list24.size);
-                @org.apache.thrift.annotation.Nullable java.lang.String _elem25;
-                for (int _i26 = 0; _i26 < _list24.size; ++_i26)
+                org.apache.thrift.protocol.TList _list32 = iprot.readListBegin();
+                struct.byGroup = new java.util.ArrayList<java.lang.String>(_list32.size);
+                @org.apache.thrift.annotation.Nullable java.lang.String _elem33;
+                for (int _i34 = 0; _i34 < _list32.size; ++_i34)
                 {
-                  _elem25 = iprot.readString();
-                  struct.byGroup.add(_elem25);
+                  _elem33 = iprot.readString();
+                  struct.byGroup.add(_elem33);
                 }
                 iprot.readListEnd();
               }
@@ -555,13 +555,13 @@ public class Leaders implements org.apache.thrift.TBase<Leaders, Leaders._Fields
           case 2: // NODES
             if (schemeField.type == org.apache.thrift.protocol.TType.LIST) {
               {
-                org.apache.thrift.protocol.TList _list27 = iprot.readListBegin();
-                struct.nodes = new java.util.ArrayList<java.lang.String>(_list27.size);
-                @org.apache.thrift.annotation.Nullable java.lang.String _elem28;
-                for (int _i29 = 0; _i29 < _list27.size; ++_i29)
+                org.apache.thrift.protocol.TList _list35 = iprot.readListBegin();
+                struct.nodes = new java.util.ArrayList<java.lang.String>(_list35.size);
+                @org.apache.thrift.annotation.Nullable java.lang.String _elem36;
+                for (int _i37 = 0; _i37 < _list35.size; ++_i37)
                 {
-                  _elem28 = iprot.readString();
-                  struct.nodes.add(_elem28);
+                  _elem36 = iprot.readString();
+                  struct.nodes.add(_elem36);
                 }
                 iprot.readListEnd();
               }
@@ -598,9 +598,9 @@ public class Leaders implements org.apache.thrift.TBase<Leaders, Leaders._Fields
         oprot.writeFieldBegin(BY_GROUP_FIELD_DESC);
         {
           oprot.writeListBegin(new org.apache.thrift.protocol.TList(org.apache.thrift.protocol.TType.STRING, struct.byGroup.size()));
-          for (java.lang.String _iter30 : struct.byGroup)
+          for (java.lang.String _iter38 : struct.byGroup)
           {
-            oprot.writeString(_iter30);
+            oprot.writeString(_iter38);
           }
           oprot.writeListEnd();
         }
@@ -610,9 +610,9 @@ public class Leaders implements org.apache.thrift.TBase<Leaders, Leaders._Fields
         oprot.writeFieldBegin(NODES_FIELD_DESC);
         {
           oprot.writeListBegin(new org.apache.thrift.protocol.TList(org.apache.thrift.protocol.TType.STRING, struct.nodes.size()));
-          for (java.lang.String _iter31 : struct.nodes)
+          for (java.lang.String _iter39 : struct.nodes)
           {
-            oprot.writeString(_iter31);
+            oprot.writeString(_iter39);
           }
           oprot.writeListEnd();
         }
@@ -655,18 +655,18 @@ public class Leaders implements org.apache.thrift.TBase<Leaders, Leaders._Fields
       if (struct.isSetByGroup()) {
         {
           oprot.writeI32(struct.byGroup.size());
-          for (java.lang.String _iter32 : struct.byGroup)
+          for (java.lang.String _iter40 : struct.byGroup)
           {
-            oprot.writeString(_iter32);
+            oprot.writeString(_iter40);
           }
         }
       }
       if (struct.isSetNodes()) {
         {
           oprot.writeI32(struct.nodes.size());
-          for (java.lang.String _iter33 : struct.nodes)
+          for (java.lang.String _iter41 : struct.nodes)
           {
-            oprot.writeString(_iter33);
+            oprot.writeString(_iter41);
           }
         }
       }
@@ -681,26 +681,26 @@ public class Leaders implements org.apache.thrift.TBase<Leaders, Leaders._Fields
       java.util.BitSet incoming = iprot.readBitSet(3);
       if (incoming.get(0)) {
         {
-          org.apache.thrift.protocol.TList _list34 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRING);
-          struct.byGroup = new java.util.ArrayList<java.lang.String>(_list34.size);
-          @org.apache.thrift.annotation.Nullable java.lang.String _elem35;
-          for (int _i36 = 0; _i36 < _list34.size; ++_i36)
+          org.apache.thrift.protocol.TList _list42 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRING);
+          struct.byGroup = new java.util.ArrayList<java.lang.String>(_list42.size);
+          @org.apache.thrift.annotation.Nullable java.lang.String _elem43;
+          for (int _i44 = 0; _i44 < _list42.size; ++_i44)
           {
-            _elem35 = iprot.readString();
-            struct.byGroup.add(_elem35);
+            _elem43 = iprot.readString();
+            struct.byGroup.add(_elem43);
           }
         }
         struct.setByGroupIsSet(true);
       }
       if (incoming.get(1)) {
         {
-          org.apache.thrift.protocol.TList _list37 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRING);
-          struct.nodes = new java.util.ArrayList<java.lang.String>(_list37.size);
-          @org.apache.thrift.annotation.Nullable java.lang.String _elem38;
-          for (int _i39 = 0; _i39 < _list37.size; ++_i39)
+          org.apache.thrift.protocol.TList _list45 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRING);
+          struct.nodes = new java.util.ArrayList<java.lang.String>(_list45.size);
+          @org.apache.thrift.annotation.Nullable java.lang.String _elem46;
+          for (int _i47 = 0; _i47 < _list45.size; ++_i47)
           {
-            _elem38 = iprot.readString();
-            struct.nodes.add(_elem38);
+            _elem46 = iprot.readString();
+            struct.nodes.add(_elem46);
           }
         }
         struct.setNodesIsSet(true);

@@ -7,7 +7,7 @@
 package io.flotilla.example.kv.thrift;
 
 /**
- * What a get found, or the revision of a write (0 if it is no longer known), or why the operation failed.
+ * What a get found, or the revision of a write (0 if it is no longer known), or within an exception why the operation failed.
  */
 @SuppressWarnings({"cast", "rawtypes", "serial", "unchecked", "unused"})
 public class OpReply implements org.apache.thrift.TBase<OpReply, OpReply._Fields>, java.io.Serializable, Cloneable, Comparable<OpReply> {

@@ -524,14 +524,14 @@ public class Page implements org.apache.thrift.TBase<Page, Page._Fields>, java.i
           case 1: // ITEMS
             if (schemeField.type == org.apache.thrift.protocol.TType.LIST) {
               {
-                org.apache.thrift.protocol.TList _list0 = iprot.readListBegin();
-                struct.items = new java.util.ArrayList<Item>(_list0.size);
-                @org.apache.thrift.annotation.Nullable Item _elem1;
-                for (int _i2 = 0; _i2 < _list0.size; ++_i2)
+                org.apache.thrift.protocol.TList _list8 = iprot.readListBegin();
+                struct.items = new java.util.ArrayList<Item>(_list8.size);
+                @org.apache.thrift.annotation.Nullable Item _elem9;
+                for (int _i10 = 0; _i10 < _list8.size; ++_i10)
                 {
-                  _elem1 = new Item();
-                  _elem1.read(iprot);
-                  struct.items.add(_elem1);
+                  _elem9 = new Item();
+                  _elem9.read(iprot);
+                  struct.items.add(_elem9);
                 }
                 iprot.readListEnd();
               }
@@ -576,9 +576,9 @@ public class Page implements org.apache.thrift.TBase<Page, Page._Fields>, java.i
         oprot.writeFieldBegin(ITEMS_FIELD_DESC);
         {
           oprot.writeListBegin(new org.apache.thrift.protocol.TList(org.apache.thrift.protocol.TType.STRUCT, struct.items.size()));
-          for (Item _iter3 : struct.items)
+          for (Item _iter11 : struct.items)
           {
-            _iter3.write(oprot);
+            _iter11.write(oprot);
           }
           oprot.writeListEnd();
         }
@@ -630,9 +630,9 @@ public class Page implements org.apache.thrift.TBase<Page, Page._Fields>, java.i
       if (struct.isSetItems()) {
         {
           oprot.writeI32(struct.items.size());
-          for (Item _iter4 : struct.items)
+          for (Item _iter12 : struct.items)
           {
-            _iter4.write(oprot);
+            _iter12.write(oprot);
           }
         }
       }
@@ -650,14 +650,14 @@ public class Page implements org.apache.thrift.TBase<Page, Page._Fields>, java.i
       java.util.BitSet incoming = iprot.readBitSet(3);
       if (incoming.get(0)) {
         {
-          org.apache.thrift.protocol.TList _list5 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRUCT);
-          struct.items = new java.util.ArrayList<Item>(_list5.size);
-          @org.apache.thrift.annotation.Nullable Item _elem6;
-          for (int _i7 = 0; _i7 < _list5.size; ++_i7)
+          org.apache.thrift.protocol.TList _list13 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRUCT);
+          struct.items = new java.util.ArrayList<Item>(_list13.size);
+          @org.apache.thrift.annotation.Nullable Item _elem14;
+          for (int _i15 = 0; _i15 < _list13.size; ++_i15)
           {
-            _elem6 = new Item();
-            _elem6.read(iprot);
-            struct.items.add(_elem6);
+            _elem14 = new Item();
+            _elem14.read(iprot);
+            struct.items.add(_elem14);
           }
         }
         struct.setItemsIsSet(true);

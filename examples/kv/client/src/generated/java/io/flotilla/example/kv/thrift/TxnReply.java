@@ -431,14 +431,14 @@ public class TxnReply implements org.apache.thrift.TBase<TxnReply, TxnReply._Fie
           case 2: // RESULTS
             if (schemeField.type == org.apache.thrift.protocol.TType.LIST) {
               {
-                org.apache.thrift.protocol.TList _list8 = iprot.readListBegin();
-                struct.results = new java.util.ArrayList<OpReply>(_list8.size);
-                @org.apache.thrift.annotation.Nullable OpReply _elem9;
-                for (int _i10 = 0; _i10 < _list8.size; ++_i10)
+                org.apache.thrift.protocol.TList _list16 = iprot.readListBegin();
+                struct.results = new java.util.ArrayList<OpReply>(_list16.size);
+                @org.apache.thrift.annotation.Nullable OpReply _elem17;
+                for (int _i18 = 0; _i18 < _list16.size; ++_i18)
                 {
-                  _elem9 = new OpReply();
-                  _elem9.read(iprot);
-                  struct.results.add(_elem9);
+                  _elem17 = new OpReply();
+                  _elem17.read(iprot);
+                  struct.results.add(_elem17);
                 }
                 iprot.readListEnd();
               }
@@ -470,9 +470,9 @@ public class TxnReply implements org.apache.thrift.TBase<TxnReply, TxnReply._Fie
         oprot.writeFieldBegin(RESULTS_FIELD_DESC);
         {
           oprot.writeListBegin(new org.apache.thrift.protocol.TList(org.apache.thrift.protocol.TType.STRUCT, struct.results.size()));
-          for (OpReply _iter11 : struct.results)
+          for (OpReply _iter19 : struct.results)
           {
-            _iter11.write(oprot);
+            _iter19.write(oprot);
           }
           oprot.writeListEnd();
         }
@@ -510,9 +510,9 @@ public class TxnReply implements org.apache.thrift.TBase<TxnReply, TxnReply._Fie
       if (struct.isSetResults()) {
         {
           oprot.writeI32(struct.results.size());
-          for (OpReply _iter12 : struct.results)
+          for (OpReply _iter20 : struct.results)
           {
-            _iter12.write(oprot);
+            _iter20.write(oprot);
           }
         }
       }
@@ -528,14 +528,14 @@ public class TxnReply implements org.apache.thrift.TBase<TxnReply, TxnReply._Fie
       }
       if (incoming.get(1)) {
         {
-          org.apache.thrift.protocol.TList _list13 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRUCT);
-          struct.results = new java.util.ArrayList<OpReply>(_list13.size);
-          @org.apache.thrift.annotation.Nullable OpReply _elem14;
-          for (int _i15 = 0; _i15 < _list13.size; ++_i15)
+          org.apache.thrift.protocol.TList _list21 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRUCT);
+          struct.results = new java.util.ArrayList<OpReply>(_list21.size);
+          @org.apache.thrift.annotation.Nullable OpReply _elem22;
+          for (int _i23 = 0; _i23 < _list21.size; ++_i23)
           {
-            _elem14 = new OpReply();
-            _elem14.read(iprot);
-            struct.results.add(_elem14);
+            _elem22 = new OpReply();
+            _elem22.read(iprot);
+            struct.results.add(_elem22);
           }
         }
         struct.setResultsIsSet(true);

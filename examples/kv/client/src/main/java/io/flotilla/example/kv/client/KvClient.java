@@ -192,8 +192,6 @@ public final class KvClient implements AutoCloseable, LockStore {
      */
     public CompletableFuture<List<OpReply>> batch(List<Op> ops) {
         List<Op> sent = List.copyOf(ops);
-        Call.ReplyReader<List<OpReply>> replies =
-                Call.reader(KeyValue.batch_result::new, KeyValue.batch_result::getSuccess);
         return submit(
                 sizeOf(sent),
                 new Call<>(
@@ -201,7 +199,7 @@ public final class KvClient implements AutoCloseable, LockStore {
                         null,
                         sent.stream().anyMatch(op -> op.getKind() != OpKind.GET),
                         new KeyValue.batch_args(sent),
-                        in -> BatchException.requireSuccess(sent, replies.read(in))));
+                        in -> BatchException.read(sent, in)));
     }
 
     /**
