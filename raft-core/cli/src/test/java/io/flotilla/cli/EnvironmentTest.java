@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class EnvironmentTest {
     @ParameterizedTest
-    @ValueSource(strings = {"${NAME}", "{{ name }}"})
+    @ValueSource(strings = {"${NAME}", "{{ name }}", "$NAME", "%NAME%", "@name@", "<no value>"})
     void unrenderedVariableIsRefused(String value) {
         StringWriter text = new StringWriter();
         PrintWriter out = new PrintWriter(text);

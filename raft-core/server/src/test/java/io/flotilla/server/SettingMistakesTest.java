@@ -56,6 +56,10 @@ class SettingMistakesTest {
             state.directory = {{ state }} | X             | ''     | templates are not expanded
             state.directory = a/\u201cb\u201d | X             | ''     | typographic quotes
             zone = z1                     | APP_ZONE      | {{ z }} | APP_ZONE: templates are not expanded
+            state.directory = $STATE_2    | X             | ''     | variables are not expanded
+            state.directory = %STATE%     | X             | ''     | variables are not expanded
+            zone = @project.zone-id@      | X             | ''     | variables are not expanded
+            state.directory = a/<no value>/b | X          | ''     | has left <no value>
             """)
     void unrenderedValueIsRefusedForAnExistingServerToo(String line, String variable, String value, String message)
             throws IOException {
@@ -75,6 +79,12 @@ class SettingMistakesTest {
 
         assertThatThrownBy(() -> load("state.directory = {{ state }}", Map.of()))
                 .hasMessageContaining(literal + " holds data: move it to the right path first");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"$Xk3PQ9ZLM2", "$2A7B", "%AB%CD%", "%ab%", "@aB@", "@a1@", "a$HOME", "me@example.org"})
+    void randomSecretIsNoPlaceholder(String secret) {
+        assertThat(UnrenderedSetting.problem(secret)).isEmpty();
     }
 
     @Test

@@ -17,10 +17,14 @@ public final class UnrenderedSetting {
     private static final Pattern TYPOGRAPHIC_QUOTE =
             Pattern.compile("[\u00ab\u00bb\u2018\u201a\u201c\u201d\u201e]|(?<!\\p{L})\u2019|\u2019(?!\\p{L})");
 
+    /** Narrow, so that a random secret does not match. */
+    private static final Pattern PLACEHOLDER = Pattern.compile("\\$[A-Z][A-Z0-9_]*|%[A-Z][A-Z0-9_]*%|@[a-z][a-z._-]*@");
+
     private UnrenderedSetting() {}
 
     /**
-     * Finds an empty value, <code>${</code>, <code>{{</code> and typographic quotes. The problem never quotes the
+     * Finds an empty value, <code>${</code>, <code>{{</code>, {@code <no value>}, typographic quotes, and a value that is wholly
+     * {@code $NAME}, {@code %NAME%} or <code>&#64;name&#64;</code>. The problem never quotes the
      * value, which may be a secret.
      */
     public static Optional<String> problem(String text) {
@@ -32,6 +36,14 @@ public final class UnrenderedSetting {
         }
         if (text.contains("{{")) {
             return Optional.of("templates are not expanded, and it has {{; write the value itself");
+        }
+        if (text.contains("<no value>")) {
+            return Optional.of(
+                    "a template has not expanded a variable, and has left <no value>; write the value itself");
+        }
+        if (PLACEHOLDER.matcher(text.strip()).matches()) {
+            return Optional.of(
+                    "variables are not expanded, and it has the form $NAME, %NAME% or @name@; write the value itself");
         }
         return TYPOGRAPHIC_QUOTE.matcher(text).find()
                 ? Optional.of("it has typographic quotes; remove them")

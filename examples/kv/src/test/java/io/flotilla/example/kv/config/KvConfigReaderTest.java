@@ -148,6 +148,8 @@ class KvConfigReaderTest {
         replicas =                    | replicas: it is empty
         http.allowed.hosts = ${NAMES} | http.allowed.hosts: variables are not expanded
         auth.token = {{token}}        | auth.token: templates are not expanded
+        auth.token = $KV_ADMIN_TOKEN_SECRET | auth.token: variables are not expanded
+        zone = <no value>             | zone: a template has not expanded a variable
         zone = \u201ca\u201d          | zone: it has typographic quotes
         """)
     void unrenderedLineIsRefusedUnlessAFlagReplacesIt(String line, String words) throws Exception {

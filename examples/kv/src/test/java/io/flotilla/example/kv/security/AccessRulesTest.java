@@ -73,6 +73,11 @@ class AccessRulesTest {
                 "admin token a {{ " + SECRET + " }}",
                 "admin token a \"" + SECRET + "\"",
                 "admin token a \u201c" + SECRET + "\u201d",
+                "admin token a $KV_ADMIN_TOKEN_SECRET",
+                "admin token a %KV_ADMIN_TOKEN_SECRET%",
+                "admin token a @kv.admin.token.secret@",
+                "admin token a <no value>",
+                "admin cert $NAME",
                 "admin cert ${NAME}"
             })
     void unrenderedRuleIsRefused(String line) {
