@@ -292,7 +292,7 @@ public final class CertificateAuthority {
                 + Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(bytes) + "\n-----END " + type + "-----\n";
     }
 
-    private List<X509Certificate> authorities() throws IOException, GeneralSecurityException {
+    private List<X509Certificate> authorities() throws IOException {
         return PemFiles.certificates(directory.resolve("ca.pem"));
     }
 

@@ -1,7 +1,7 @@
 package io.flotilla.cli;
 
 import io.flotilla.server.settings.TextFile;
-import java.io.ByteArrayInputStream;
+import io.flotilla.transport.internal.PemFile;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
@@ -10,7 +10,6 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.Signature;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -24,30 +23,28 @@ final class PemFiles {
     private PemFiles() {}
 
     /** Returns at least one. */
-    static List<X509Certificate> certificates(Path file) throws IOException, GeneralSecurityException {
-        List<X509Certificate> all = CertificateFactory.getInstance("X.509")
-                .generateCertificates(new ByteArrayInputStream(text(file).getBytes(StandardCharsets.UTF_8)))
-                .stream()
-                .map(X509Certificate.class::cast)
-                .toList();
-        if (all.isEmpty()) {
-            throw new IOException(file + " has no certificate");
-        }
-        return all;
+    static List<X509Certificate> certificates(Path file) throws IOException {
+        return List.of(pemOf(file, text(file)).certificates());
     }
 
+    /** Uses Bouncy Castle, because the key may not be that of any certificate at hand. */
     static PrivateKey key(Path file) throws IOException {
-        try (PEMParser parser = new PEMParser(new StringReader(text(file)))) {
+        String text = text(file);
+        try (PEMParser parser = new PEMParser(new StringReader(text))) {
             for (Object block = parser.readObject(); block != null; block = parser.readObject()) {
                 if ((block instanceof PEMKeyPair pair ? pair.getPrivateKeyInfo() : block)
                         instanceof PrivateKeyInfo key) {
                     return new JcaPEMKeyConverter().getPrivateKey(key);
                 }
             }
-        } catch (IllegalStateException e) {
-            throw new IOException(file + " is damaged: " + e.getMessage(), e);
+        } catch (IOException | IllegalStateException e) {
+            throw new IOException(pemOf(file, text).describeMissingKey(), e);
         }
-        throw new IOException(file + " has no unencrypted key");
+        throw new IOException(pemOf(file, text).describeMissingKey());
+    }
+
+    private static PemFile pemOf(Path file, String text) {
+        return new PemFile(file.toString(), text.getBytes(StandardCharsets.UTF_8));
     }
 
     static boolean matches(PrivateKey key, X509Certificate certificate) {
@@ -91,10 +88,14 @@ final class PemFiles {
         if (!Files.exists(file)) {
             throw new IOException(file + " is missing");
         }
-        return TextFile.read(file)
-                .lines()
-                .map(String::strip)
-                .collect(Collectors.joining("\n"))
-                .strip();
+        try {
+            return TextFile.read(file)
+                    .lines()
+                    .map(String::strip)
+                    .collect(Collectors.joining("\n"))
+                    .strip();
+        } catch (IOException e) {
+            throw new IOException(file + " cannot be read as PEM text: " + e.getMessage(), e);
+        }
     }
 }

@@ -2,12 +2,8 @@ package io.flotilla.transport.internal;
 
 import io.flotilla.spi.TransportException;
 import io.flotilla.transport.NettyTransportConfig;
-import io.netty.handler.ssl.SslContext;
-import io.netty.handler.ssl.util.BouncyCastleUtil;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -18,15 +14,12 @@ import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.Signature;
 import java.security.cert.X509Certificate;
-import java.security.interfaces.EdECPublicKey;
 import java.security.spec.InvalidKeySpecException;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Optional;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
@@ -46,24 +39,6 @@ public record CertificateFiles(X509Certificate[] authorities, X509Certificate[] 
 
     private static final byte[] SIGNED = {1, 2, 3};
     private static final int MAX_FILE_BYTES = 4 << 20;
-    private static final Pattern BEGIN = Pattern.compile("-BEGIN\\s[A-Z0-9 ]{0,20}CERTIFICATE");
-    private static final Pattern END = Pattern.compile("-END\\s[A-Z0-9 ]{0,20}CERTIFICATE");
-    private static final Pattern ENCRYPTED = Pattern.compile("-BEGIN ENCRYPTED PRIVATE KEY|Proc-Type: *4,ENCRYPTED");
-
-    /** Exposes Netty's PEM parser. Never instantiated. */
-    private abstract static class Pem extends SslContext {
-        static {
-            NettyStatics.call(BouncyCastleUtil::isBcPkixAvailable);
-        }
-
-        static X509Certificate[] certificates(InputStream in) throws GeneralSecurityException {
-            return toX509Certificates(in);
-        }
-
-        static PrivateKey key(InputStream in) throws GeneralSecurityException, IOException {
-            return toPrivateKey(in, null);
-        }
-    }
 
     /**
      * Reads and validates the files.
@@ -71,13 +46,13 @@ public record CertificateFiles(X509Certificate[] authorities, X509Certificate[] 
      * @throws TransportException naming the file that cannot be used
      */
     static CertificateFiles read(NettyTransportConfig.TlsFiles files, Instant now) throws TransportException {
-        String ca = open("tls.ca", files.ca());
-        String certificate = open("the certificate file", files.certificate());
-        String key = open("tls.key", files.key());
+        PemFile ca = open("tls.ca", files.ca());
+        PemFile certificate = open("the certificate file", files.certificate());
+        PemFile key = open("tls.key", files.key());
         try {
-            X509Certificate[] chain = certificates("the certificate file " + files.certificate(), certificate);
+            X509Certificate[] chain = certificate.certificates();
             Instant end = checkedExpiry(files.certificate(), chain, now);
-            PrivateKey secret = privateKey(files.key(), key, chain[0].getPublicKey());
+            PrivateKey secret = key.key(chain[0].getPublicKey());
             if (!keyMatches(secret, chain[0].getPublicKey())) {
                 throw new TransportException(
                         "tls.key " + files.key() + " is not the key of the certificate in " + files.certificate()
@@ -85,52 +60,12 @@ public record CertificateFiles(X509Certificate[] authorities, X509Certificate[] 
                                 + "): use a matching certificate and key",
                         null);
             }
-            return new CertificateFiles(certificates("tls.ca " + files.ca(), ca), chain, secret, end);
-        } catch (GeneralSecurityException | IOException | IllegalArgumentException e) {
+            return new CertificateFiles(ca.certificates(), chain, secret, end);
+        } catch (IOException e) {
+            throw new TransportException(String.valueOf(e.getMessage()), e);
+        } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw unusable(files, e);
         }
-    }
-
-    private static PrivateKey privateKey(Path file, String text, PublicKey certified)
-            throws GeneralSecurityException, IOException, TransportException {
-        try {
-            PrivateKey traditional = TraditionalKeys.read(text, certified);
-            return traditional != null ? traditional : Pem.key(bytesOf(text));
-        } catch (GeneralSecurityException | IOException | IllegalArgumentException e) {
-            if (ENCRYPTED.matcher(text).find()) {
-                throw new TransportException(
-                        "tls.key " + file + " is encrypted, and no passphrase can be given; decrypt it with openssl"
-                                + " pkey, into a file that only this user can read",
-                        e);
-            } else if (certified instanceof EdECPublicKey edwards) {
-                throw new TransportException(
-                        "tls.key " + file + " cannot be used, because its certificate is for "
-                                + edwards.getParams().getName()
-                                + ", whose keys need Bouncy Castle; issue a certificate with an ECDSA or RSA key",
-                        e);
-            }
-            throw e;
-        }
-    }
-
-    /** Netty's parser stops at a damaged block without an error, so the blocks are counted. */
-    private static X509Certificate[] certificates(String source, String text)
-            throws GeneralSecurityException, TransportException {
-        X509Certificate[] read = Pem.certificates(bytesOf(text));
-        long blocks = Math.max(
-                BEGIN.matcher(text).results().count(),
-                END.matcher(text).results().count());
-        if (read.length < blocks) {
-            throw new TransportException(
-                    source + " has " + blocks + " certificates, but only " + read.length
-                            + " can be read: each needs its BEGIN line, Base64 text and its END line; copy the file again",
-                    null);
-        }
-        return read;
-    }
-
-    private static InputStream bytesOf(String text) {
-        return new ByteArrayInputStream(text.getBytes(StandardCharsets.ISO_8859_1));
     }
 
     /**
@@ -184,11 +119,11 @@ public record CertificateFiles(X509Certificate[] authorities, X509Certificate[] 
         throw new NoSuchAlgorithmException("this JVM has no trust manager for X.509");
     }
 
+    /** The error for files that were read, but whose key the TLS provider refuses. */
     public static TransportException unusable(NettyTransportConfig.TlsFiles files, Exception cause) {
         return new TransportException(
-                "the TLS files " + files.ca() + ", " + files.certificate() + ", " + files.key()
-                        + " cannot be used (expected PEM, with an unencrypted PKCS#8, PKCS#1 or SEC1 key): "
-                        + cause.getMessage(),
+                "tls.key " + files.key() + " cannot be used for TLS 1.3 with its certificate: " + cause.getMessage()
+                        + "; issue a certificate with an ECDSA or RSA key",
                 cause);
     }
 
@@ -231,7 +166,7 @@ public record CertificateFiles(X509Certificate[] authorities, X509Certificate[] 
         return confirming.verify(signing.sign());
     }
 
-    private static String open(String what, Path path) throws TransportException {
+    private static PemFile open(String what, Path path) throws TransportException {
         if (!Files.isRegularFile(path) || !Files.isReadable(path)) {
             throw new TransportException(what + " is not a readable file: " + path, null);
         }
@@ -241,13 +176,7 @@ public record CertificateFiles(X509Certificate[] authorities, X509Certificate[] 
                 throw new TransportException(
                         what + " is larger than " + MAX_FILE_BYTES + " bytes, so it is no PEM file: " + path, null);
             }
-            // RFC 7468 §2 allows spaces at the end of a line, but Netty's parser does not. Nor does it find a block
-            // that cat has joined to a file without a final line feed.
-            return new String(bytes, StandardCharsets.ISO_8859_1)
-                    .replace("----------BEGIN", "-----\n-----BEGIN")
-                    .lines()
-                    .map(String::stripTrailing)
-                    .collect(Collectors.joining("\n", "", "\n"));
+            return new PemFile(what + " " + path, bytes);
         } catch (IOException e) {
             throw new TransportException(what + " cannot be read: " + path + ": " + e, e);
         }

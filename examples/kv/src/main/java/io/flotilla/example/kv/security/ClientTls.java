@@ -1,5 +1,7 @@
 package io.flotilla.example.kv.security;
 
+import io.flotilla.server.settings.TextFile;
+import io.flotilla.transport.internal.PemFile;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
@@ -8,6 +10,7 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
+import java.security.cert.X509Certificate;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
@@ -28,12 +31,13 @@ public final class ClientTls {
         try {
             SslContextBuilder builder = SslContextBuilder.forClient().sslProvider(SslProvider.JDK);
             if (serverName == null) {
-                useAuthorities(builder, ca);
+                builder.trustManager(open(ca).certificates());
             } else {
                 builder.trustManager(new NamedServerTrust(trust(ca), serverName));
             }
             if (certificate != null && key != null) {
-                useKey(builder, certificate, key);
+                X509Certificate[] chain = open(certificate).certificates();
+                builder.keyManager(open(key).key(chain[0].getPublicKey()), chain);
             }
             return ((JdkSslContext) builder.build()).context();
         } catch (IllegalArgumentException | GeneralSecurityException e) {
@@ -41,29 +45,14 @@ public final class ClientTls {
         }
     }
 
-    private static void useAuthorities(SslContextBuilder builder, Path ca) throws IOException {
-        try {
-            builder.trustManager(PemFile.open(ca));
-        } catch (IllegalArgumentException e) {
-            throw new IOException("the TLS file " + ca + " cannot be used (expected PEM): " + e.getMessage(), e);
-        }
-    }
-
-    private static void useKey(SslContextBuilder builder, Path certificate, Path key) throws IOException {
-        try {
-            builder.keyManager(PemFile.open(certificate), PemFile.open(key));
-        } catch (IllegalArgumentException e) {
-            throw new IOException(
-                    "the TLS files " + certificate + " and " + key
-                            + " cannot be used (expected PEM, with an unencrypted PKCS#8 key): " + e.getMessage(),
-                    e);
-        }
+    private static PemFile open(Path file) throws IOException {
+        return new PemFile("the TLS file " + file, TextFile.readBytes(file));
     }
 
     private static X509TrustManager trust(Path ca) throws IOException, GeneralSecurityException {
         KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
         store.load(null, null);
-        for (Certificate each : PemFile.certificates(ca)) {
+        for (Certificate each : open(ca).certificates()) {
             store.setCertificateEntry(Integer.toString(store.size()), each);
         }
         TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
