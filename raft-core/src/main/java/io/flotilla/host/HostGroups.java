@@ -19,6 +19,7 @@ import io.flotilla.host.bootstrap.GroupCreator;
 import io.flotilla.host.bootstrap.GroupRegistry;
 import io.flotilla.host.bootstrap.InactiveMembers;
 import io.flotilla.host.bootstrap.ManualStarts;
+import io.flotilla.host.bootstrap.VersionSource;
 import io.flotilla.host.calls.CallPacer;
 import io.flotilla.host.calls.Deadline;
 import io.flotilla.host.calls.GroupCalls;
@@ -96,6 +97,8 @@ public final class HostGroups implements Groups {
     private final CallPacer rebuildPacer;
     /** Returns null on a host without placement. */
     private final Supplier<@Nullable GroupRegistry> registry;
+
+    private volatile VersionSource versionSource = VersionSource.NONE;
 
     public HostGroups(
             Engine engine,
@@ -399,6 +402,15 @@ public final class HostGroups implements Groups {
                 : calls.isKnownToRequire(groupId, version)
                         ? CompletableFuture.completedFuture(null)
                         : useFeature(groupId, GroupFeatures.APPLICATION_VERSIONS, version, timeout);
+    }
+
+    /** Sets where this host reads the version of new groups, while it leads the metadata group. */
+    public void setVersionSource(VersionSource source) {
+        versionSource = source;
+    }
+
+    public VersionSource versionSource() {
+        return versionSource;
     }
 
     @Override

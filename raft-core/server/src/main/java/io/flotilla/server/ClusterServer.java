@@ -125,8 +125,7 @@ public final class ClusterServer implements AutoCloseable {
      * The application version that all groups must require, as far as this server knows; 0 for none. Does not block.
      */
     public int requiredVersion() {
-        ServerRecord.BootstrapStores first = parts.identity().record().bootstrapStores();
-        return Math.max(agent.state().requiredVersion(), first == null ? 0 : first.requiredVersion());
+        return agent.requiredVersion();
     }
 
     /**
@@ -162,7 +161,7 @@ public final class ClusterServer implements AutoCloseable {
 
     /**
      * Creates a group, as {@link io.flotilla.Groups#create(long, Duration)} does, and completes when it also requires
-     * the service's application version. A group that is created in another way gets that version some seconds later.
+     * the service's application version.
      *
      * @param timeout for each of the three steps
      */
@@ -171,6 +170,7 @@ public final class ClusterServer implements AutoCloseable {
             return CompletableFuture.failedFuture(
                     new FlotillaException.InvalidRequest("group id " + groupId + " is reserved; use another"));
         }
+        // The last two steps matter only while a server of release 0.13 leads the metadata group.
         return host().groups()
                 .create(groupId, timeout)
                 .thenCompose(created -> ServiceState.read(host(), timeout))

@@ -70,6 +70,29 @@ final class ServerAgent {
         this.problem = starting ? problem : null;
     }
 
+    /** The version that all groups must require, as of the last step. */
+    int requiredVersion() {
+        ServerRecord.BootstrapStores first = identity.record().bootstrapStores();
+        return Math.max(state.requiredVersion(), first == null ? 0 : first.requiredVersion());
+    }
+
+    private CompletableFuture<Integer> readVersionOfNew(long groupId, Duration timeout) {
+        if (ReservedGroups.contains(groupId)) {
+            return CompletableFuture.completedFuture(0);
+        }
+        return ServiceState.read(host, timeout).handle((found, cause) -> {
+            if (cause == null) {
+                return Math.max(found.requiredVersion(), requiredVersion());
+            }
+            FlotillaException failure = Await.unwrap(cause);
+            // A cluster of bare hosts has no such group until all of them are servers.
+            if (state.complete() || !(failure.getCause() instanceof FlotillaException.UnknownGroup)) {
+                throw failure;
+            }
+            return requiredVersion();
+        });
+    }
+
     /** The application groups of these replicas that do not require {@code version} yet. */
     static List<GroupInfo> below(int version, List<GroupInfo> replicas) {
         return replicas.stream()
@@ -80,6 +103,7 @@ final class ServerAgent {
     }
 
     void start() {
+        host.hooks().setVersionSource(this::readVersionOfNew);
         server.resolver().expectGroupsUntil(() -> server.identity().record().joined());
         search.begin();
         thread.start();

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
 import io.flotilla.NamedGroups;
+import io.flotilla.NodeHost;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -15,6 +16,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -50,6 +52,36 @@ class NamedGroupsTest {
             assertThat(rows).endsWith((byte) 1);
             assertThat(count(tenants, "copy")).isEqualTo(1);
             assertThatThrownBy(() -> count(tenants, "acme")).hasCauseInstanceOf(FlotillaException.UnknownGroup.class);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void newGroupsStartAtTheVersionThatWasJustRequired() {
+        try (TestCluster cluster = new TestCluster(root, "tenants")) {
+            cluster.adjust = builder -> builder.host(host -> host.applicationVersion(9));
+            NodeHost host = cluster.startReady("a").server("a").host();
+            NamedGroups tenants = NamedGroups.of(host);
+            tenants.create("old", timeout).join();
+            tenants.export("old", file, timeout).join();
+            List<Supplier<Long>> ways = List.of(
+                    () -> tenants.create("new", timeout).join(),
+                    () -> tenants.restore("copy", file, timeout).join(),
+                    () -> host.groups()
+                            .create(77, timeout)
+                            .thenApply(done -> 77L)
+                            .join());
+            int version = 0;
+            for (Supplier<Long> way : ways) {
+                ServiceState.requiring(++version).store(host, timeout).join();
+
+                assertThat(host.membership(way.get(), timeout)
+                                .join()
+                                .membership()
+                                .features()
+                                .applicationVersion())
+                        .isEqualTo(version);
+            }
         }
     }
 

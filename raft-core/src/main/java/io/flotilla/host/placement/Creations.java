@@ -12,6 +12,7 @@ import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.Membership;
 import io.flotilla.request.Futures;
 import io.flotilla.spi.Transport;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -154,22 +155,34 @@ final class Creations {
     }
 
     private CompletableFuture<RegistryRecord> register(long groupId, String name, Deadline deadline) {
+        return host.groups()
+                .versionSource()
+                .read(groupId, deadline.step())
+                .thenCompose(version -> register(groupId, name, version, deadline));
+    }
+
+    /** A named group also follows the other groups, because a bare host has no other source. */
+    private CompletableFuture<RegistryRecord> register(long groupId, String name, int required, Deadline deadline) {
         HostChooser latest = requireChooser();
-        Membership chosen = latest.choose(groupId, connectedHosts());
+        int version = name.isEmpty() ? required : Math.max(required, latest.requiredVersion);
         Membership members =
-                name.isEmpty() ? chosen : chosen.withFeatures(GroupFeatures.initial(name, latest.requiredVersion));
+                latest.choose(groupId, connectedHosts()).withFeatures(GroupFeatures.initial(name, version));
         RegistryRecord record =
                 new RegistryRecord(groupId, host.creator().uidOf(groupId, members), GroupState.CREATING, members);
         return registry.change(RegistryState.CREATE, latest.configVersion(), record, deadline.step());
     }
 
     /** Chooses the hosts of a group that is about to be restored. The one that would lead it takes the file. */
-    NameServices.Start chooseStart(long groupId) {
+    CompletableFuture<NameServices.Start> chooseStart(long groupId, Duration timeout) {
+        return host.groups().versionSource().read(groupId, timeout).thenApply(version -> chooseStart(groupId, version));
+    }
+
+    private NameServices.Start chooseStart(long groupId, int required) {
         HostChooser latest = requireChooser();
         List<String> voters = new ArrayList<>(
                 latest.choose(groupId, connectedHosts()).voters().values());
         Collections.swap(voters, 0, Math.floorMod(groupId, voters.size()));
-        return new NameServices.Start(latest.requiredVersion, voters);
+        return new NameServices.Start(Math.max(required, latest.requiredVersion), voters);
     }
 
     private HostChooser requireChooser() {
@@ -205,7 +218,19 @@ final class Creations {
             }
             return host.creator()
                     .awaitLeader(record.groupId(), answers, deadline)
-                    .thenCompose(elected -> registry.advance(record, GroupState.ACTIVE, deadline.step()));
+                    .thenCompose(elected -> catchUpOnVersion(host, record.groupId(), members, deadline.step()))
+                    .thenCompose(raised -> registry.advance(record, GroupState.ACTIVE, deadline.step()));
         });
+    }
+
+    /** Raises the version of a new group before it serves, because the cluster's may have risen since it was recorded. */
+    static CompletableFuture<@Nullable Void> catchUpOnVersion(
+            PlacementContext host, long groupId, Membership members, Duration timeout) {
+        return host.groups()
+                .versionSource()
+                .read(groupId, timeout)
+                .thenCompose(version -> version > members.features().applicationVersion()
+                        ? host.groups().requireVersion(groupId, version, timeout)
+                        : CompletableFuture.<@Nullable Void>completedFuture(null));
     }
 }

@@ -121,7 +121,8 @@ final class NameChanges {
                     || !all.stream().allMatch(Uploads.Copy::isApplied)) {
                 return CompletableFuture.completedFuture(true);
             }
-            return command(RegistryState.SWITCH, groupId)
+            return Creations.catchUpOnVersion(host, groupId, members, names.timeout())
+                    .thenCompose(raised -> command(RegistryState.SWITCH, groupId))
                     .thenCompose(any -> names.read(false, state -> state.names.of(pending.name())))
                     .thenCompose(found -> advance(found.value().stream()
                             .filter(entry -> entry.phase() == Phase.ENDING)

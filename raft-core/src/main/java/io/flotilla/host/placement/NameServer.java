@@ -232,8 +232,9 @@ record NameServer(NameRequests names, NameChanges changes, Creations creations) 
                     } else if (currentId != call.expectedId()) {
                         throw new FlotillaException.InvalidRequest(describeMismatch(call, currentId));
                     }
-                    return CompletableFuture.completedFuture(
-                            new Progress(Stage.UPLOAD, groupId, creations.chooseStart(groupId)));
+                    return creations
+                            .chooseStart(groupId, names.timeout())
+                            .thenApply(start -> new Progress(Stage.UPLOAD, groupId, start));
                 });
     }
 

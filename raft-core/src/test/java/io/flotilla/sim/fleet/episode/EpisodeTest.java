@@ -70,6 +70,11 @@ class EpisodeTest {
     }
 
     @Test
+    void newGroupStartsAtTheRequiredVersion(@TempDir Path directory) {
+        forEachSeed(seed -> NewGroupVersions.run(seed, directory));
+    }
+
+    @Test
     void growthKeepsAllCopies() {
         forEachSeed(Growth::run);
     }

@@ -109,6 +109,8 @@ public enum Invariant {
     EDITED_MEMBERS_REFUSED("edited initial members start no second group, and do not stop the running one"),
     SLOW_READS("a slow query is repeated only after a fault, leaves a failed leader, and takes turns with commands"),
     MINORITY_IS_SILENT("after a check, no read, export or new replica gets a state that differs from the majority's"),
+    NEW_GROUP_VERSION(
+            "a created or restored group serves only at the version that the cluster required before the call"),
     ONE_GROUP_PER_NAME(
             "each name is linearizable through restores and repairs, and its recorded changes finish and leave no group"),
     GROWTH_KEEPS_COPIES("a host that is added together with a further copy of each group costs no other host a copy");
