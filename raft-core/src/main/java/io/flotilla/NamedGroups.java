@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * tenants.propose("acme", command, timeout).join();
  * }</pre>
  *
- * <p>A name has 1 to 255 bytes of UTF-8, and no control character. It is no access boundary: a client needs the usual
+ * <p>A name has 1 to 255 bytes of UTF-8, and no control character. A new one has no U+FFFD, and no white space at its ends. A name is no access boundary: a client needs the usual
  * roles for {@link #propose} and {@link #query}, the reader's for {@link #idOf}, and the administrator's for the rest.
  *
  * <p>Thread safe, and no method blocks. Arrays are copied before a call returns, and files are on the caller's side.

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.FlotillaException;
 import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
 import java.util.HexFormat;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -26,6 +28,22 @@ final class Bytes {
             }
         }
         return text.toString();
+    }
+
+    /** As {@link #escape}, for the name of a group. A space at either end is escaped too, because it is invisible. */
+    static String escapeName(String name) {
+        return escape(name.getBytes(UTF_8)).replaceAll("^ | $", "\\\\x20");
+    }
+
+    /** As {@link #unescape}, but a backslash that starts no escape stands for itself. */
+    static String unescapeName(String text) {
+        String strict = ESCAPE.matcher(text).replaceAll(escape -> escape.group(1) == null ? "$0$0" : "$0");
+        try {
+            return UTF_8.newDecoder().decode(ByteBuffer.wrap(unescape(strict))).toString();
+        } catch (CharacterCodingException e) {
+            throw new FlotillaException.InvalidRequest("the escapes of the name " + text
+                    + " are not UTF-8; copy it from flotilla names, and write a backslash twice");
+        }
     }
 
     /** Reads a key, so that a printed one can be typed again. Other characters count in UTF-8. */

@@ -149,7 +149,7 @@ public final class Flotilla {
                 if (arguments[i].indexOf(UNDECODABLE) >= 0) {
                     err.println(
                             "error: Java could not decode argument " + (i + 1) + "; set LC_ALL=C.UTF-8 and write it in"
-                                    + " UTF-8, or write a key's bytes as \\xNN, and give a payload with --file");
+                                    + " UTF-8, or write the bytes of a key or a name as \\xNN, and give a payload with --file");
                     return USAGE;
                 }
             }

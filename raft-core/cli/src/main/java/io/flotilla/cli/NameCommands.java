@@ -22,8 +22,16 @@ final class NameCommands {
     private NameCommands() {}
 
     private abstract static class OfName extends ClusterAction {
-        @Parameters(index = "0", paramLabel = "NAME")
-        String group = "";
+        @Parameters(index = "0", paramLabel = "NAME", description = "As names prints it; write other bytes as \\xNN.")
+        String typedName = "";
+
+        final String group() {
+            return Bytes.unescapeName(typedName);
+        }
+
+        final String quoted() {
+            return "\"" + Bytes.escapeName(group()) + "\"";
+        }
 
         @Override
         boolean changesCluster() {
@@ -31,7 +39,7 @@ final class NameCommands {
         }
 
         final int printGroup(String what, long groupId) {
-            print(new NamedGroups.Entry(group, groupId), "\"" + group + "\" " + what + " group " + groupId + ".");
+            print(new NamedGroups.Entry(group(), groupId), quoted() + " " + what + " group " + groupId + ".");
             return 0;
         }
     }
@@ -43,9 +51,9 @@ final class NameCommands {
 
         @Override
         int run(ClusterClient client) {
-            List<NamedGroups.Entry> all = ClusterAdmin.of(client).names(prefix, timeout());
+            List<NamedGroups.Entry> all = ClusterAdmin.of(client).names(Bytes.unescapeName(prefix), timeout());
             Table table = new Table("GROUP", "NAME");
-            all.forEach(entry -> table.row(entry.groupId(), entry.name()));
+            all.forEach(entry -> table.row(entry.groupId(), Bytes.escapeName(entry.name())));
             print(all, table);
             return 0;
         }
@@ -55,7 +63,7 @@ final class NameCommands {
     static final class Create extends OfName {
         @Override
         int run(ClusterClient client) {
-            return printGroup("has", await(NamedGroups.of(client).create(group, timeout())));
+            return printGroup("has", await(NamedGroups.of(client).create(group(), timeout())));
         }
     }
 
@@ -76,22 +84,22 @@ final class NameCommands {
             NamedGroups names = NamedGroups.of(client);
             long groupId;
             try {
-                groupId = id != null ? id : await(names.idOf(group, timeout()));
+                groupId = id != null ? id : await(names.idOf(group(), timeout()));
             } catch (FlotillaException.UnknownGroup e) { // a lookup skips an unfinished creation or restore
                 if (!force) {
                     throw e;
                 }
-                await(names.destroy(group, timeout()));
-                print(Map.of("name", group), "\"" + group + "\" no longer has an unfinished group.");
+                await(names.destroy(group(), timeout()));
+                print(Map.of("name", group()), quoted() + " no longer has an unfinished group.");
                 return 0;
             }
             if (!force) {
-                return refuse(groupId, "all data of \"" + group + "\" in group " + groupId + " would be lost");
+                return refuse(groupId, "all data of " + quoted() + " in group " + groupId + " would be lost");
             }
             await(
                     withoutQuorum
-                            ? names.forceDestroy(group, groupId, timeout())
-                            : names.destroy(group, groupId, timeout()));
+                            ? names.forceDestroy(group(), groupId, timeout())
+                            : names.destroy(group(), groupId, timeout()));
             return printGroup("no longer has", groupId);
         }
     }
@@ -115,10 +123,10 @@ final class NameCommands {
                 return refuse(file.toString(), file + " exists, and would be replaced");
             }
             SnapshotInfo saved =
-                    await(NamedGroups.of(client).export(group, file, longTimeout(ClusterAdmin.of(client))));
+                    await(NamedGroups.of(client).export(group(), file, longTimeout(ClusterAdmin.of(client))));
             print(
-                    Map.of("name", group, "groupId", saved.groupId(), "index", saved.index(), "bytes", saved.bytes()),
-                    "Wrote " + size(saved.bytes()) + " of \"" + group + "\" to " + file + ".");
+                    Map.of("name", group(), "groupId", saved.groupId(), "index", saved.index(), "bytes", saved.bytes()),
+                    "Wrote " + size(saved.bytes()) + " of " + quoted() + " to " + file + ".");
             return 0;
         }
     }
@@ -143,7 +151,7 @@ final class NameCommands {
         @Override
         int run(ClusterClient client) {
             if (replaced != null && !force) {
-                return refuse(replaced, "the writes to \"" + group + "\" since " + file + " was saved would be lost");
+                return refuse(replaced, "the writes to " + quoted() + " since " + file + " was saved would be lost");
             }
             NamedGroups names = NamedGroups.of(client);
             Duration timeout = longTimeout(ClusterAdmin.of(client));
@@ -151,8 +159,8 @@ final class NameCommands {
                     "has the restored",
                     await(
                             replaced == null
-                                    ? names.restore(group, file, timeout)
-                                    : names.replace(group, replaced, file, timeout)));
+                                    ? names.restore(group(), file, timeout)
+                                    : names.replace(group(), replaced, file, timeout)));
         }
     }
 }

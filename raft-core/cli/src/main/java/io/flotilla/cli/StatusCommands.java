@@ -247,7 +247,8 @@ final class StatusCommands {
             try {
                 if (groups.stream().anyMatch(group -> NamedGroups.isInRange(group.id()))) {
                     admin.names("", shortTimeout())
-                            .forEach(each -> labels.put(each.groupId(), each.groupId() + " " + each.name()));
+                            .forEach(each ->
+                                    labels.put(each.groupId(), each.groupId() + " " + Bytes.escapeName(each.name())));
                 }
             } catch (FlotillaException e) {
                 progress("Names are not shown: " + e.getMessage());

@@ -118,6 +118,26 @@ class ToolTest {
 
     @Test
     @Tag("slow")
+    void printedNameCanBeTypedAgain() {
+        try (TestCluster cluster = new TestCluster(root, "orders").startReady("a")) {
+            environment.putAll(Map.of("FLOTILLA_DEPLOYMENT", "orders", "FLOTILLA_SEEDS", cluster.address("a")));
+            Map<String, String> printed =
+                    Map.of("acme\u200b", "acme\\xe2\\x80\\x8b", "a\\x41", "a\\\\x41", "Zo\u00eb", "Zo\\xc3\\xab");
+            printed.forEach((name, text) -> {
+                long id = NamedGroups.of(cluster.client()).create(name, TIMEOUT).join();
+                assertThat(run(0, "names", text)).contains(id + "  " + text);
+                assertThat(run(0, "groups")).contains(id + " " + text);
+                assertThat(run(0, "destroy-group", text, "--force")).contains(text + "\" no longer has group " + id);
+            });
+            assertThat(run(0, "create-group", "a\\b")).contains("a\\\\b");
+            assertThat(run(2, "create-group", "a\\xff")).contains("not UTF-8");
+            assertThat(run(2, "create-group", "a\\x20")).contains("white space");
+            assertThat(Bytes.escapeName(" a b ")).isEqualTo("\\x20a b\\x20");
+        }
+    }
+
+    @Test
+    @Tag("slow")
     void stuckCreationIsAbortedByItsName() {
         try (TestCluster cluster = new TestCluster(root, "orders").startReady("a")) {
             environment.putAll(Map.of("FLOTILLA_DEPLOYMENT", "orders", "FLOTILLA_SEEDS", cluster.address("a")));

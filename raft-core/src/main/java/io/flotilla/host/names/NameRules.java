@@ -8,6 +8,8 @@ import io.flotilla.config.Limits;
 
 /** Checks the arguments of calls for named groups, at the caller and again at the server. */
 public final class NameRules {
+    private static final char REPLACEMENT_CHARACTER = 0xfffd;
+
     private NameRules() {}
 
     public static void requireName(String name) {
@@ -21,6 +23,22 @@ public final class NameRules {
     public static void requireNew(NamedGroups.Entry group) {
         requireName(group.name());
         requireId(group.groupId());
+    }
+
+    /** Checks a name that is about to get its first group. A name that has one keeps working without these rules. */
+    public static void requireUsable(String name) {
+        if (name.indexOf(REPLACEMENT_CHARACTER) >= 0) {
+            throw new FlotillaException.InvalidRequest("the new name " + CallerNames.quoted(name)
+                    + " has U+FFFD, so it was decoded with the wrong character set; correct that");
+        } else if (isSpace(name.charAt(0)) || isSpace(name.charAt(name.length() - 1))) {
+            throw new FlotillaException.InvalidRequest(
+                    "the new name " + CallerNames.quoted(name) + " begins or ends with white space; remove it");
+        }
+    }
+
+    /** Includes the no-break spaces. The other white space consists of control characters, which no name has. */
+    private static boolean isSpace(char each) {
+        return Character.isSpaceChar(each);
     }
 
     public static void requireId(long groupId) {

@@ -150,6 +150,7 @@ record NameServer(NameRequests names, NameChanges changes, Creations creations) 
             View view = found.complete();
             Entry current = view.current();
             if (view.entries.isEmpty()) {
+                NameRules.requireUsable(group.name());
                 return view.ofGroup != GroupState.ABSENT
                         ? CompletableFuture.completedFuture(0L)
                         : created(creations.attempt(group.groupId(), group.name()));
@@ -231,6 +232,8 @@ record NameServer(NameRequests names, NameChanges changes, Creations creations) 
                         return afterChange(view, "the name's group is being destroyed");
                     } else if (currentId != call.expectedId()) {
                         throw new FlotillaException.InvalidRequest(describeMismatch(call, currentId));
+                    } else if (currentId == 0) {
+                        NameRules.requireUsable(call.group().name());
                     }
                     return creations
                             .chooseStart(groupId, names.timeout())

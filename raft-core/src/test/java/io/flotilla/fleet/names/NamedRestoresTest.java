@@ -8,13 +8,16 @@ import io.flotilla.FlotillaException;
 import io.flotilla.GroupState;
 import io.flotilla.NamedGroups;
 import io.flotilla.Outcome;
+import io.flotilla.Routing;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.host.names.NameServices;
 import io.flotilla.placement.Placement;
 import io.flotilla.sim.ClientProcess;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.testkit.FileCounter;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -113,6 +116,29 @@ class NamedRestoresTest {
         assertThat(Tenant.State.ofExport(directory.resolve("copy")).words())
                 .hasSize(5)
                 .isEqualTo(Tenant.State.ofExport(file).words());
+    }
+
+    @Test
+    void oddNameGetsNoFirstGroupButKeepsItsOwn() {
+        start(3, 3);
+        for (String odd : List.of("acme ", "\u00a0acme", "M\ufffdller")) {
+            assertRefused(tenants.create(odd, TIMEOUT), FlotillaException.InvalidRequest.class);
+            assertRefused(tenants.restore(odd, file, TIMEOUT), FlotillaException.InvalidRequest.class);
+        }
+        // Records the name as a host would report it from release 0.13.
+        NamedGroups.Entry old = new NamedGroups.Entry("old ", NameServices.FIRST_ID + 7);
+        hosts.await(hosts.host(1).groups().create(old.groupId(), TIMEOUT));
+        byte[] entry = NameServices.ENTRY.repeated().encoder().apply(List.of(old));
+        byte[] addNames = ByteBuffer.allocate(9 + entry.length)
+                .put((byte) -7)
+                .putLong(0)
+                .put(entry)
+                .array();
+        hosts.await(hosts.host(1).propose(Placement.METADATA_GROUP, addNames, TIMEOUT, Routing.FORWARD));
+
+        assertThat(hosts.create("old ", "a")).isEqualTo(old.groupId());
+        assertThat(hosts.words("old ")).containsExactly("a");
+        hosts.await(tenants.destroy("old ", TIMEOUT));
     }
 
     @Test
