@@ -80,21 +80,21 @@ public interface NamedGroups {
     CompletableFuture<SnapshotInfo> export(String name, Path file, Duration timeout);
 
     /**
-     * Gives a free name a group with the state of a file, and returns its id once it has all its copies.
+     * Gives a free name a group with the state of a file, and returns its id once it has all its copies. If a restore of this file has made the name's present group, it returns that id, and keeps the later writes.
      *
      * @param file an export of any group, or a group's file in a backup
-     * @return fails with {@link FlotillaException.InvalidRequest} if the name has a group, and with {@link
+     * @return fails with {@link FlotillaException.InvalidRequest} if the name has another group, and with {@link
      *     FlotillaException.BadSnapshot} if the file cannot be imported
      */
     CompletableFuture<Long> restore(String name, Path file, Duration timeout);
 
     /**
      * Replaces the name's group by one with the state of a file, which discards all writes since the export. The old
-     * group serves until the new one has all its copies. Returns the new id.
+     * group serves until the new one has all its copies. Returns the new id. If a call with this file and {@code groupId} has made the name's present group, it returns that id, and keeps the later writes.
      *
      * @param groupId the name's present group, so that a repeated call never replaces a later one
      * @param file an export of this name; otherwise the call fails with {@link FlotillaException.BadSnapshot}
-     * @return fails with {@link FlotillaException.InvalidRequest} if the name no longer has that group
+     * @return fails with {@link FlotillaException.InvalidRequest} if the name has neither of those groups
      */
     CompletableFuture<Long> replace(String name, long groupId, Path file, Duration timeout);
 

@@ -155,12 +155,28 @@ final class NameCommands {
             }
             NamedGroups names = NamedGroups.of(client);
             Duration timeout = longTimeout(ClusterAdmin.of(client));
-            return printGroup(
-                    "has the restored",
-                    await(
-                            replaced == null
-                                    ? names.restore(group(), file, timeout)
-                                    : names.replace(group(), replaced, file, timeout)));
+            long before = presentId(names, timeout);
+            long groupId = await(
+                    replaced == null
+                            ? names.restore(group(), file, timeout)
+                            : names.replace(group(), replaced, file, timeout));
+            if (groupId != before) {
+                return printGroup("has the restored", groupId);
+            }
+            print(
+                    new NamedGroups.Entry(group(), groupId),
+                    quoted() + " is already restored; later writes are kept. To discard them, use --replace=" + groupId
+                            + " --force.");
+            return 0;
+        }
+
+        /** Returns 0 for a free name. */
+        private long presentId(NamedGroups names, Duration timeout) {
+            try {
+                return await(names.idOf(group(), timeout));
+            } catch (FlotillaException.UnknownGroup e) {
+                return 0;
+            }
         }
     }
 }

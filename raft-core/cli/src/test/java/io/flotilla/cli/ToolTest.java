@@ -108,7 +108,9 @@ class ToolTest {
             assertThat(run(3, "destroy-group", "acme")).contains("would be lost");
             assertThat(cluster.count(id)).isEqualTo(1);
 
-            run(0, "restore-group", "copy", file);
+            assertThat(run(0, "restore-group", "copy", file)).contains("has the restored group");
+            assertThat(run(0, "restore-group", "copy", file))
+                    .contains("already restored; later writes are kept", "--replace=");
             run(0, "restore-group", "acme", file, "--replace=" + id, "--force");
             assertThat(run(0, "groups")).contains("acme", "copy").doesNotContain(id + " acme");
             run(0, "destroy-group", "acme", "--force");

@@ -93,6 +93,7 @@ public final class RestoreCall {
         StoredFile opened = FileSnapshotStorage.openFile(file);
         source = opened;
         fingerprint = fingerprint(new SnapshotReader(opened).header(), name, expectedId);
+        groupId = RestoredIds.of(groupId, name, expectedId, fingerprint);
         return true;
     }
 
@@ -131,11 +132,11 @@ public final class RestoreCall {
             CompletableFuture<Boolean> uploaded = new CompletableFuture<>();
             upload(progress.start().host(), 0, uploaded);
             return uploaded.thenCompose(done -> pollImport(progress.start()));
-        } else if (progress.groupId() != groupId) { // an earlier call is restoring the same file
+        } else if (progress.groupId() != groupId) { // an earlier call restores the same file, or has done so
             groupId = progress.groupId();
             importers.add("");
         } else if (importers.isEmpty()) {
-            groupId = calls.newId();
+            groupId = RestoredIds.of(calls.newId(), name, expectedId, fingerprint);
             throw Deadline.notYet("another group has had the new id");
         }
         return switch (progress.stage()) {

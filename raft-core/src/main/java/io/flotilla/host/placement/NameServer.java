@@ -12,6 +12,7 @@ import io.flotilla.host.names.NameRules;
 import io.flotilla.host.names.NameServices;
 import io.flotilla.host.names.NameServices.Progress;
 import io.flotilla.host.names.NameServices.Stage;
+import io.flotilla.host.names.RestoredIds;
 import io.flotilla.host.placement.NameIndex.Entry;
 import io.flotilla.host.placement.NameIndex.Phase;
 import io.flotilla.placement.Placement;
@@ -211,8 +212,11 @@ record NameServer(NameRequests names, NameChanges changes, Creations creations) 
                     Entry current = view.current();
                     Entry restoring = view.restoring();
                     long currentId = current == null ? 0 : current.groupId();
-                    if (currentId == groupId) {
-                        return stage(Stage.DONE, groupId);
+                    if (currentId == groupId
+                            || (current != null
+                                    && current.phase() == Phase.CURRENT
+                                    && RestoredIds.isMadeBy(currentId, call))) {
+                        return stage(Stage.DONE, currentId);
                     } else if (view.ofGroup != GroupState.ABSENT
                             && (restoring == null || restoring.groupId() != groupId)) {
                         return stage(
@@ -247,7 +251,7 @@ record NameServer(NameRequests names, NameChanges changes, Creations creations) 
             return name + "group " + currentId + "; replace that group, or restore under a free name";
         }
         return name + (currentId == 0 ? "no group" : "group " + currentId) + ", not group " + call.expectedId()
-                + "; an earlier call may have replaced it, so check its state before you replace or restore it again";
+                + "; another call has changed the name, so check its state before you replace or restore it again";
     }
 
     private static CompletableFuture<Progress> stage(Stage stage, long groupId) {

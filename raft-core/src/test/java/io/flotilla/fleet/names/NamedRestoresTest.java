@@ -68,10 +68,44 @@ class NamedRestoresTest {
         assertThat(hosts.hostsOf(newId)).hasSize(3);
         hosts.await(tenants.propose("acme", word("c"), TIMEOUT));
 
-        assertRefused(tenants.replace("acme", oldId, file, TIMEOUT), FlotillaException.InvalidRequest.class);
+        assertThat(hosts.await(tenants.replace("acme", oldId, file, TIMEOUT))).isEqualTo(newId);
         assertRefused(tenants.restore("acme", file, TIMEOUT), FlotillaException.InvalidRequest.class);
         assertThat(hosts.words("acme")).containsExactly("a", "c");
         hosts.until(() -> hosts.storedGroups().equals(List.of(newId)));
+    }
+
+    @Test
+    void callIsARepetitionOnlyWhileTheNameHasItsGroup() {
+        start(3, 3);
+        Path later = directory.resolve("later");
+        hosts.await(tenants.export("acme", later, TIMEOUT));
+        long copy = hosts.await(tenants.restore("copy", file, TIMEOUT));
+        hosts.await(tenants.propose("copy", word("c"), TIMEOUT));
+
+        assertThat(hosts.await(NamedGroups.of(hosts.host(2)).restore("copy", file, TIMEOUT)))
+                .isEqualTo(copy);
+        assertThat(hosts.words("copy")).containsExactly("a", "c");
+        assertRefused(tenants.restore("copy", later, TIMEOUT), FlotillaException.InvalidRequest.class);
+        hosts.await(tenants.destroy("copy", TIMEOUT));
+        assertThat(hosts.await(tenants.restore("copy", file, TIMEOUT))).isNotEqualTo(copy);
+
+        long first = hosts.await(tenants.replace("acme", oldId, file, TIMEOUT));
+        hosts.await(tenants.propose("acme", word("c"), TIMEOUT));
+        assertRefused(tenants.replace("acme", oldId, later, TIMEOUT), FlotillaException.InvalidRequest.class);
+        assertThat(hosts.await(tenants.replace("acme", first, file, TIMEOUT))).isNotEqualTo(first);
+        assertThat(hosts.words("acme")).containsExactly("a");
+        assertRefused(tenants.replace("acme", oldId, file, TIMEOUT), FlotillaException.InvalidRequest.class);
+    }
+
+    @Test
+    void racingRestoresOfOneFileGetOneGroup() {
+        start(3, 3);
+        List<CompletableFuture<Long>> calls = hosts.stage.hosts().values().stream()
+                .map(host -> NamedGroups.of(host).restore("copy", file, TIMEOUT))
+                .toList();
+
+        assertThat(calls.stream().map(hosts::await).distinct().toList())
+                .containsExactly(hosts.await(tenants.idOf("copy", TIMEOUT)));
     }
 
     @Test

@@ -30,6 +30,9 @@ final class NameLoad {
     /** The calls with an id that have timed out. They are made again much later. */
     private final List<Runnable> repetitions = new ArrayList<>();
 
+    /** By group: repeats the restore that has returned its id. */
+    private final Map<Long, Supplier<CompletableFuture<Long>>> restores = new TreeMap<>();
+
     private int numbers;
 
     NameLoad(Episode episode, Path directory, Supplier<NamedGroups> callers) {
@@ -111,10 +114,21 @@ final class NameLoad {
                         counted("replace", callers.get().replace(name.name, oldId, export.file, timeout)));
         var unused = restored.thenAccept(groupId -> {
             name.onRestored(groupId, export.words);
+            restores.put(groupId, () -> restore(name, oldId, export, Episode.TIMEOUT));
             name.sawId(start, groupId);
         });
         repeatLater(restored, () -> restore(name, oldId, export, Episode.TIMEOUT));
         return restored;
+    }
+
+    /** Repeats the restore that has made a name's present group, if any. No other change may be running. */
+    void requireRepeatable(long groupId) {
+        Supplier<CompletableFuture<Long>> again = restores.get(groupId);
+        if (again != null) {
+            long answer = episode.await(again.get());
+            episode.require(answer == groupId, () -> "the restore of group " + groupId + " is repeated as " + answer);
+            reached.merge("finished restore repeated", 1, Integer::sum);
+        }
     }
 
     CompletableFuture<?> destroy(NameHistory name, long groupId, Duration timeout) {

@@ -238,6 +238,7 @@ final class NamedTenants {
                     seconds < 120, () -> "the hosts have other groups than " + list() + episode.describeHosts());
             stage.runFor(1_000);
         }
+        list().values().forEach(groups -> groups.forEach(load::requireRepeatable));
         names.forEach(NameHistory::check);
     }
 

@@ -29,6 +29,7 @@ class NamedTenantsTest {
 
         System.out.println(SEEDS + " seeds of " + kind + " reached " + reached);
         if (SEEDS >= 20) {
+            assertThat(reached).containsKey("finished restore repeated");
             assertThat(reached).containsKeys("create", "export", "replace", "destroy", "destroy by id");
             assertThat(reached)
                     .containsKeys(

@@ -112,7 +112,8 @@ public enum Invariant {
     NEW_GROUP_VERSION(
             "a created or restored group serves only at the version that the cluster required before the call"),
     ONE_GROUP_PER_NAME(
-            "each name is linearizable through restores and repairs, and its recorded changes finish and leave no group"),
+            "each name is linearizable through restores and repairs, its recorded changes finish and leave no group,"
+                    + " and a repeated restore returns the same id"),
     GROWTH_KEEPS_COPIES("a host that is added together with a further copy of each group costs no other host a copy");
 
     private final String sentence;
