@@ -175,8 +175,9 @@ final class WorkerServices implements ReplicaServices, SteadyReplicas.Output {
     @Override
     public void onFailure(ReplicaKey key, String reason, @Nullable Throwable cause, boolean durable) {
         String thrown = String.valueOf(cause);
+        String withheld = cause == null || reason.contains(String.valueOf(cause.getMessage())) ? "" : "; " + thrown;
         Throwable traced = thrown.equals(lastTracedFailure) ? null : cause;
-        host.groupLog().log(LOG, Level.ERROR, key.groupId(), key + " is quarantined: " + reason, traced);
+        host.groupLog().log(LOG, Level.ERROR, key.groupId(), key + " is quarantined: " + reason + withheld, traced);
         lastTracedFailure = thrown;
         if (durable) {
             save(key.groupId(), new StoredRecord.QuarantineRecord(key.groupId(), key.replicaId(), reason));

@@ -14,6 +14,7 @@ import io.flotilla.request.ProposalBatch;
 import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.rsm.RunReader;
 import io.flotilla.rsm.SyncPoint;
+import io.flotilla.rsm.UserExceptions;
 import io.flotilla.statemachine.CommandFailedException;
 import io.flotilla.statemachine.StorageFullException;
 import java.util.ArrayList;
@@ -235,7 +236,7 @@ public final class ApplyTask implements ReplicaMachine.Results {
         return failure instanceof CorruptBlockException corrupt
                 ? "the log is corrupt " + where + ": " + corrupt.getMessage()
                         + "; call Groups.rebuild on this host, or restore a backup if all replicas report this"
-                : "state machine failed " + where + ": " + failure;
+                : "state machine failed " + where + ": " + UserExceptions.describe(Objects.requireNonNull(failure));
     }
 
     /** Why the task failed; null if it did not. */

@@ -14,6 +14,7 @@ import io.flotilla.raft.RaftNode;
 import io.flotilla.request.SnapshotRequest;
 import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.rsm.SkippedEntries;
+import io.flotilla.rsm.UserExceptions;
 import io.flotilla.snapshot.SnapshotHeader;
 import io.flotilla.snapshot.SnapshotStorageException;
 import io.flotilla.spi.LogSize;
@@ -545,7 +546,7 @@ public final class Snapshots implements RetainedLog.Owner {
     private void onFailed(SnapshotTask task, Throwable failure) {
         if (task.mayHaveDamagedState()) {
             String reason = "state machine failed while preparing a snapshot at index "
-                    + task.header().index() + ": " + failure;
+                    + task.header().index() + ": " + UserExceptions.describe(failure);
             fail(task.callers, new FlotillaException.Unavailable(Outcome.NOT_APPLIED, reason, failure));
             replica.fail(reason, failure);
             return;
@@ -559,9 +560,10 @@ public final class Snapshots implements RetainedLog.Owner {
         services.host()
                 .groupLog()
                 .log(LOG, Level.WARN, replica.groupId(), replica.key() + " snapshot failed: " + cause, traced);
-        faults().onFailed(cause, services.nowNs());
+        String shown = expected ? cause : UserExceptions.describe(failure);
+        faults().onFailed(shown, services.nowNs());
         publishFaults();
-        handle.publishSnapshotFailure("a snapshot cannot be taken: " + cause);
+        handle.publishSnapshotFailure("a snapshot cannot be taken: " + shown);
         fail(task.callers, new FlotillaException.SnapshotFailed(replica.key() + " snapshot failed: " + cause, failure));
     }
 

@@ -3,6 +3,7 @@ package io.flotilla.server;
 import io.flotilla.FlotillaException;
 import io.flotilla.Problem;
 import io.flotilla.ProblemKind;
+import io.flotilla.rsm.UserExceptions;
 import io.flotilla.server.internal.BackupHold;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.time.Duration;
@@ -10,15 +11,23 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Calls the extensions of a server in their order. */
-record Extensions(List<ServerExtension> all) implements Layers {
+record Extensions(List<ServerExtension> all, AtomicReference<String> loggedFailure) implements Layers {
+    private static final Logger LOG = LoggerFactory.getLogger(Extensions.class);
     private static final int MAX_LINES = 20;
+
+    Extensions(List<ServerExtension> all) {
+        this(all, new AtomicReference<>(""));
+    }
 
     @Override
     public @Nullable StateMachineFactory factory(long groupId) {
@@ -153,7 +162,10 @@ record Extensions(List<ServerExtension> all) implements Layers {
                 lines.addAll(List.copyOf(
                         question.apply(each).stream().limit(MAX_LINES).toList()));
             } catch (RuntimeException e) {
-                lines.add(ofFailure.apply("an extension cannot report its problems: " + e));
+                if (!e.toString().equals(loggedFailure.getAndSet(e.toString()))) {
+                    LOG.warn("an extension cannot report its problems", e);
+                }
+                lines.add(ofFailure.apply("an extension cannot report its problems: " + UserExceptions.describe(e)));
             }
         }
         return lines;

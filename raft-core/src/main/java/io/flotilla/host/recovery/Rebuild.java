@@ -19,6 +19,7 @@ import io.flotilla.model.internal.MembershipEdit;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ServingState;
 import io.flotilla.request.Futures;
+import io.flotilla.rsm.UserExceptions;
 import io.flotilla.spi.WriteBatch;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.util.List;
@@ -183,7 +184,8 @@ final class Rebuild {
             try {
                 answer.complete(resolver == null ? null : resolver.factory(old.groupId()));
             } catch (Throwable e) { // user code may throw anything
-                answer.completeExceptionally(Deadline.notYet("the resolver failed: " + e));
+                host.groupLog().warn(LOG, old.groupId(), "the resolver failed for the rebuild of " + old + ": " + e);
+                answer.completeExceptionally(Deadline.notYet("the resolver failed: " + UserExceptions.describe(e)));
             }
         });
         if (!queued) {

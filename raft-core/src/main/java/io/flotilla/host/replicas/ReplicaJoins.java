@@ -5,6 +5,7 @@ import io.flotilla.ReplicaResolver;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.worker.Invitation;
+import io.flotilla.rsm.UserExceptions;
 import io.flotilla.statemachine.StateMachineFactory;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -57,7 +58,7 @@ public final class ReplicaJoins {
                     + invitation.leaderHost();
             engine.groupLog().info(LOG, groupId, line);
         } catch (FlotillaException e) {
-            if (lifecycle.slots.onJoinFailed(groupId, slot, String.valueOf(e.getMessage()))) {
+            if (lifecycle.slots.onJoinFailed(groupId, slot, UserExceptions.messageOf(e))) {
                 String line = "cannot join group " + groupId + ", and will retry: " + e.getMessage();
                 engine.groupLog().log(LOG, Level.ERROR, groupId, line, e);
             }
@@ -89,7 +90,8 @@ public final class ReplicaJoins {
             }
             lifecycle.slots.addResolved(settings, factory);
         } catch (Throwable e) { // user code may throw anything
-            if (failures.onJoinFailed(groupId, "the resolver failed, so the invitation is declined: " + e)) {
+            if (failures.onJoinFailed(
+                    groupId, "the resolver failed, so the invitation is declined: " + UserExceptions.describe(e))) {
                 String line = "the resolver failed for group " + groupId + ", so its invitation is declined: " + e;
                 engine.groupLog().warn(LOG, groupId, line);
             }

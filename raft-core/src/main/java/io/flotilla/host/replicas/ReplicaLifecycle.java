@@ -11,6 +11,7 @@ import io.flotilla.engine.worker.Control;
 import io.flotilla.model.Membership;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.rsm.UserExceptions;
 import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.spi.WriteBatch.RecordWrite;
 import io.flotilla.statemachine.StateMachineFactory;
@@ -198,11 +199,11 @@ public final class ReplicaLifecycle {
             if (!slots.isCancelled(slot)) {
                 String line = handle.key() + " failed to install a snapshot and will retry: " + e.getMessage();
                 engine.groupLog().log(LOG, Level.ERROR, handle.key().groupId(), line, e);
-                slots.onInstallFailed(groupId, slot, String.valueOf(e.getMessage()));
+                slots.onInstallFailed(groupId, slot, UserExceptions.messageOf(e));
                 engine.workers()
                         .get(handle.worker())
                         .submit(new Control.NotRecovered(
-                                handle, String.valueOf(e.getMessage()), MachineOpener.isSnapshotUnusable(e)));
+                                handle, UserExceptions.messageOf(e), MachineOpener.isSnapshotUnusable(e)));
             }
         } finally {
             slots.endOpening(opening);

@@ -16,6 +16,7 @@ import io.flotilla.replica.Completions;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ReplicaPhase;
 import io.flotilla.request.Futures;
+import io.flotilla.rsm.UserExceptions;
 import io.flotilla.rsm.WitnessMachine;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.util.List;
@@ -209,7 +210,7 @@ public final class ReplicaSlots {
     public void onStartFailed(long groupId, Throwable cause) {
         synchronized (lock) {
             if (phaseOf(groupId) == ReplicaPhase.STOPPED) {
-                failures.onOpenFailed(groupId, String.valueOf(cause.getMessage()));
+                failures.onOpenFailed(groupId, UserExceptions.messageOf(cause));
             }
         }
     }
@@ -219,7 +220,7 @@ public final class ReplicaSlots {
         synchronized (lock) {
             ReplicaCatalog.Entry entry = catalog.get(groupId);
             if (entry != null && !isCancelled(slot)) {
-                OpenFailureMarks.update(engine, entry, String.valueOf(cause.getMessage()));
+                OpenFailureMarks.update(engine, entry, UserExceptions.messageOf(cause));
             }
         }
     }
@@ -414,7 +415,7 @@ public final class ReplicaSlots {
                     && catalog.get(groupId) == reopening.entry
                     && reopening.entry.intent != Intent.STOP) {
                 reopening.entry.failedFactory = reopening.factory;
-                failures.onOpenFailed(groupId, String.valueOf(cause.getMessage()));
+                failures.onOpenFailed(groupId, UserExceptions.messageOf(cause));
             }
         }
     }

@@ -10,6 +10,7 @@ import io.flotilla.engine.Engine;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.runtime.HostThreads;
 import io.flotilla.model.ReplicaKey;
+import io.flotilla.rsm.UserExceptions;
 import io.flotilla.spi.WriteBatch.RecordWrite;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -125,7 +126,7 @@ public final class StateCleanup {
                 failures.remove(key.groupId());
             }
         } catch (Throwable e) { // user code may throw anything
-            if (onFailed(key, e.toString()) == 1) {
+            if (onFailed(key, UserExceptions.describe(e)) == 1) {
                 String line = key + " ReplicaResolver.deleteState failed, and is called again";
                 engine.groupLog().log(LOG, Level.ERROR, key.groupId(), line, e);
             }

@@ -282,7 +282,8 @@ class DefaultProposalTest {
         fleet.failure(fleet.host(1).propose(1, COMMAND, TIMEOUT, Routing.FORWARD));
         stage.runFor(5_000);
 
-        assertThat(fleet.failure(fleet.host(2).propose(1, COMMAND, TIMEOUT))).hasMessageContaining("planted");
+        assertThat(fleet.failure(fleet.host(2).propose(1, COMMAND, TIMEOUT)))
+                .hasMessageContaining("state machine failed at or after index");
     }
 
     @Test

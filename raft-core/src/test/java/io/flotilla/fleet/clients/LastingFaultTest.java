@@ -188,7 +188,8 @@ class LastingFaultTest {
         fleet.assertFails(write, FlotillaException.Unavailable.class, Outcome.UNKNOWN);
         assertThat(fleet.failure(fleet.host(1).query(2, Service.COUNT, Duration.ofHours(1))))
                 .isInstanceOf(FlotillaException.Unavailable.class)
-                .hasMessageContaining("planted");
+                .hasMessageContaining("state machine failed")
+                .hasMessageNotContaining("planted");
     }
 
     @Test

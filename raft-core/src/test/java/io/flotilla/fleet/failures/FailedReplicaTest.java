@@ -85,9 +85,9 @@ class FailedReplicaTest {
                         .groups()
                         .startAll(group -> fleet.factory("h3", group))
                         .get(1L))
-                .hasMessageContaining("a bug");
+                .hasMessageContaining("IllegalStateException");
         assertThat(Failures.restart(fleet, 3).get(1L))
-                .hasMessageContainingAll("a bug", "Groups.resume", "Groups.rebuild");
+                .hasMessageContainingAll("IllegalStateException", "Groups.resume", "Groups.rebuild");
 
         fleet.await(fleet.host(3).groups().resume(1));
 

@@ -227,7 +227,7 @@ public class FaultTest {
         assertThat(sim.await(sim.propose(2, 1, "poison")).index()).isPositive();
         sim.stage.runFor(3_000);
         assertThat(sim.host(1).health()).matches(found -> Problems.names(found, ProblemKind.QUARANTINED, 1));
-        assertThat(sim.host(1).status()).contains("poison at");
+        assertThat(sim.host(1).status()).contains("IllegalStateException").doesNotContain("poison at");
         assertThat(sim.await(sim.propose(1, 1, "forwarded")).index()).isPositive();
         assertThat(sim.await(sim.propose(2, 1, "the others go on")).index()).isPositive();
         assertThat(sim.await(sim.propose(1, 2, "another group here")).index()).isPositive();
@@ -289,7 +289,7 @@ public class FaultTest {
         assertThat(made).containsExactly(2L);
         sim.stage.runFor(3_000);
         assertThat(sim.host(1).health()).matches(found -> Problems.names(found, ProblemKind.QUARANTINED, 1));
-        assertThat(sim.host(1).status()).contains("poison at");
+        assertThat(sim.host(1).status()).contains("IllegalStateException").doesNotContain("poison at");
         assertThat(sim.host(1).info(2).status()).isEqualTo("ok");
         assertThat(sim.await(sim.propose(1, 1, "forwarded")).index()).isPositive();
         assertThatThrownBy(() -> sim.localCount(1, 1)).isInstanceOf(FlotillaException.Unavailable.class);
@@ -299,7 +299,7 @@ public class FaultTest {
         assertThat(sim.leaderOf(2, 2)).isNotZero();
         assertThat(sim.failure(sim.propose(1, 1, "x")))
                 .isInstanceOf(FlotillaException.Unavailable.class)
-                .hasMessageContaining("poison at");
+                .hasMessageContaining("IllegalStateException");
     }
 
     @Test

@@ -110,7 +110,7 @@ class LeaderTaskTest {
         var unused = writeInTerm(1, term);
         fleet.until(() -> fleet.host(1).health().has(ProblemKind.QUARANTINED));
         fleet.stage.runFor(1_000);
-        assertThat(fleet.host(1).status()).contains("injected");
+        assertThat(fleet.host(1).status()).contains("IllegalStateException");
         assertThat(alarms.calls("h1")).endsWith("stop " + term);
     }
 }

@@ -68,7 +68,7 @@ class ResumeTest {
         sim.await(sim.host(1).groups().stopReplica(1));
         assertThatThrownBy(() -> sim.host(1).startReplica(1, FaultTest.onDisk(false, group -> {})))
                 .isInstanceOf(FlotillaException.Unavailable.class)
-                .hasMessageContaining("poison at")
+                .hasMessageContaining("IllegalStateException")
                 .hasMessageContaining("Groups.resume");
     }
 
@@ -79,12 +79,12 @@ class ResumeTest {
         sim.host(1).startReplica(1, FaultTest.onDisk(true, group -> {}));
         sim.stage.runFor(1_000);
         assertThat(sim.host(1).health()).matches(found -> Problems.names(found, ProblemKind.QUARANTINED, 1));
-        assertThat(sim.host(1).status()).contains("poison at");
+        assertThat(sim.host(1).status()).contains("IllegalStateException");
         sim.stage.crash("h1");
         sim.startHost(1, FaultTest.onDisk(false, group -> {}));
         sim.stage.runFor(1_000);
         assertThat(sim.host(1).health()).matches(found -> Problems.names(found, ProblemKind.QUARANTINED, 1));
-        assertThat(sim.host(1).status()).contains("poison at");
+        assertThat(sim.host(1).status()).contains("IllegalStateException");
     }
 
     /** Resumed for the next process, which has a machine that is mended. */

@@ -69,7 +69,7 @@ class PlacementFaultsTest {
         fleet.await(fleet.host(1).groups().findLeader(1, TIMEOUT));
         var added = fleet.host(1).addMember(1, "h4", "", TIMEOUT);
         fleet.until(() -> Problems.names(fleet.host(4).health(), ProblemKind.JOIN_FAILED, 1));
-        assertThat(fleet.host(4).status()).contains("too many open files");
+        assertThat(fleet.host(4).status()).contains("cannot create or open its state machine: java.io.IOException");
 
         fleet.failingToOpen.clear();
         assertThat(fleet.await(added).voters()).containsValue("h4");
@@ -83,7 +83,7 @@ class PlacementFaultsTest {
         configure(3, "h1", "h2", "h4", "h5");
 
         fleet.until(() -> fleet.host(1).health().has(ProblemKind.HOST_AVOIDED, "h4"));
-        assertThat(fleet.host(1).status()).contains("too many open files");
+        assertThat(fleet.host(1).status()).contains("cannot create or open its state machine: java.io.IOException");
         fleet.until(() -> !config().hosts().containsKey("h3"));
         assertThat(replicas(5)).isEqualTo(GROUPS);
         fleet.until(() -> led(5) > 0);
@@ -93,7 +93,7 @@ class PlacementFaultsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"true, no space left", "false, too many open files"})
+    @CsvSource({"true, no space left", "false, open its state machine: java.io.IOException"})
     void rebuildThatPlacementGivesUpNamesTheCause(boolean fullDisk, String cause) {
         configure(3, "h1", "h2", "h3");
         IntStream.range(0, 3).forEach(each -> fleet.write(1));
@@ -176,7 +176,7 @@ class PlacementFaultsTest {
         fleet.stage.runFor(5000);
         assertThat(host.health().ready()).isFalse();
         assertThat(host.health()).matches(found -> Problems.names(found, ProblemKind.START_FAILED, 1));
-        assertThat(host.status()).contains("too many open files");
+        assertThat(host.status()).contains("cannot create or open its state machine: java.io.IOException");
 
         fleet.failingToOpen.clear();
         assertThat(host.groups().startAll(group -> fleet.factory("h2", group))).isEmpty();

@@ -215,7 +215,7 @@ class HostCallFormatsTest {
         fleet.failingToOpen.add("h3");
         assertThat(groups(3).startAll(group -> fleet.factory("h3", group))).containsOnlyKeys(GROUP);
         String stopped = "00000001" + i64(GROUP);
-        String problems = "00000001" + i64(GROUP) + "00.*" + text("too many open files") + ".*";
+        String problems = "00000001" + i64(GROUP) + "00.*" + text("java.io.IOException") + ".*";
         assertAnswer(
                 "h3",
                 "flotilla.placement.report",

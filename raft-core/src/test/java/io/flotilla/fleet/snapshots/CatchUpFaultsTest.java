@@ -202,7 +202,7 @@ class CatchUpFaultsTest {
             throw new IllegalStateException("not today");
         };
         late.await(() ->
-                third.health().has(ProblemKind.RESTORE_FAILED) && third.status().contains("not today"));
+                third.health().has(ProblemKind.RESTORE_FAILED) && third.status().contains("IllegalStateException"));
         assertThat(third.info(1).role()).isEqualTo("installing");
         assertThatThrownBy(() -> third.staleRead(1, "count"))
                 .isInstanceOf(FlotillaException.Unavailable.class)

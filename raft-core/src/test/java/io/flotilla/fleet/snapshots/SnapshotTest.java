@@ -341,7 +341,8 @@ class SnapshotTest {
         assertThat(host.health().problemsOf(ProblemKind.SNAPSHOT_FAILED))
                 .singleElement()
                 .asString()
-                .contains(" java.lang.IllegalStateException: a bug");
+                .contains(" java.lang.IllegalStateException")
+                .doesNotContain("a bug");
         propose(1, 1);
         propose(2, 1);
         save(2);

@@ -14,9 +14,12 @@ import org.jspecify.annotations.Nullable;
 
 /** The user's code on one host: its resolver, the disk of its state machines, and their faults. */
 final class Application implements ReplicaResolver {
-    static final String OPEN_FAILURE = "too many open files";
-    static final String UPDATE_FAILURE = "a bug of the application";
-    static final String RESTORE_FAILURE = "no space to restore";
+    /** A status names only the class of an exception, so each fault has its own. */
+    static final class OpenFailure extends IOException {}
+
+    static final class UpdateFailure extends IllegalStateException {}
+
+    static final class RestoreFailure extends IOException {}
 
     /** The durable state of on-disk state machines, by group. */
     final Map<Long, ChainState> disk = new TreeMap<>();
@@ -90,14 +93,14 @@ final class Application implements ReplicaResolver {
 
     void beforeOpen() throws IOException {
         if (refuses(failOpenUntilMs, "open failed")) {
-            throw new IOException(OPEN_FAILURE);
+            throw new OpenFailure();
         }
     }
 
     void beforeRestore(StopSignal stop) throws IOException, StoppedException {
         takeTime(stop, "slow restore");
         if (refuses(failRestoreUntilMs, "restore failed")) {
-            throw new IOException(RESTORE_FAILURE);
+            throw new RestoreFailure();
         }
     }
 

@@ -74,7 +74,7 @@ class ChainMachine implements StateMachine, ConcurrentStateMachine<ChainState>, 
         requireIntact("update");
         if (host.process == process && host.application.failsUpdate(group.id)) {
             threw = true;
-            throw new IllegalStateException(Application.UPDATE_FAILURE);
+            throw new Application.UpdateFailure();
         }
         state = state.next(commandId, command.index(), command.timeMs());
         group.history.onApplied(host, commandId, state);

@@ -243,7 +243,7 @@ final class FleetHost implements Caller {
                 .anyMatch(info -> info.replicaRole() == ReplicaRole.FAILED
                         || (info.replicaRole() == ReplicaRole.QUARANTINED
                                 && !(application.threw.contains(info.groupId())
-                                        && info.status().contains(Application.UPDATE_FAILURE))));
+                                        && info.status().contains(Application.UpdateFailure.class.getName()))));
         cluster.require(running.health().live() && !failed, Invariant.STAYS_UP, () -> id + ": " + running.status());
     }
 

@@ -230,8 +230,8 @@ final class SingleFault {
 
     private boolean reportsRefusal(NodeHost host) {
         return switch (kind) {
-            case FAILS_TO_OPEN -> host.status().contains(Application.OPEN_FAILURE);
-            case FAILS_TO_RESTORE -> host.status().contains(Application.RESTORE_FAILURE);
+            case FAILS_TO_OPEN -> host.status().contains(Application.OpenFailure.class.getName());
+            case FAILS_TO_RESTORE -> host.status().contains(Application.RestoreFailure.class.getName());
             default -> host.health().has(ProblemKind.HOST_AVOIDED);
         };
     }

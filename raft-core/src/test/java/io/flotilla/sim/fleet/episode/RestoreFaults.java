@@ -92,7 +92,7 @@ final class RestoreFaults {
         within(COMMAND_BYTES, () -> stage.host("h1").info(GROUP).firstIndex() > missed, "the log is not compacted");
         episode.open("h3");
         restoresFail = true;
-        within(8, () -> stage.host("h3").status().contains("injected failure"), "the restore does not fail");
+        within(8, () -> stage.host("h3").status().contains("java.io.IOException (see"), "the restore does not fail");
     }
 
     /** If h2 is down, every write depends on h3's vote and log. A leader quarantines a member that loses entries. */

@@ -218,7 +218,7 @@ final class SnapshotFaults {
         boolean restoreHangs = kind == Kind.RESTORES_HANG_IN_GROUPS || kind == Kind.RESTORES_HANG_ON_RECEIVER;
         boolean hangs = restoreHangs || kind == Kind.SAVES_HANG_IN_GROUPS || kind == Kind.SAVES_HANG_ON_SENDER;
         String cause = switch (kind) {
-            case SAVES_THROW_IN_GROUPS, SAVES_THROW_ON_SENDER -> FragileMachine.SAVE_FAILURE;
+            case SAVES_THROW_IN_GROUPS, SAVES_THROW_ON_SENDER -> "cannot take a snapshot";
 
             case FULL_STORAGE_ON_SENDER, FULL_STORAGE_ON_RECEIVER -> "no space left";
             default -> "";

@@ -90,7 +90,9 @@ class WaitingReplicaTest {
         write("h1", 60);
         episode.open("h3");
         fault = Fault.RESTORE_THROWS;
-        episode.until(() -> stage.host("h3").status().contains("injected"), "the restore does not fail");
+        episode.until(
+                () -> stage.host("h3").status().contains("from its snapshot: java.io.IOException"),
+                "the restore does not fail");
         fault = Fault.RESTORE_TRICKLES;
         stage.runFor(120_000);
         write("h1", 100);
