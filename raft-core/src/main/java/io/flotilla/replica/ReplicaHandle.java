@@ -28,6 +28,7 @@ import io.flotilla.statemachine.directory.StateHome;
 import java.util.List;
 import java.util.Locale;
 import java.util.SortedMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongFieldUpdater;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +39,13 @@ import org.jspecify.annotations.Nullable;
  * {@link #publishStuck}.
  */
 public final class ReplicaHandle {
+    /** The election timeouts that a new group has for its first election. */
+    private static final int CREATION_TIMEOUTS = 2;
+
+    private static final long FIRST_LEADER_TERM = 2;
+    /** The election of a leadership transfer may take this fraction of an election timeout. */
+    private static final int TRANSFER_SHARE = 4;
+
     /** The index of the entry with the initial membership. */
     private static final long BOOTSTRAP_INDEX = 1;
 
@@ -105,6 +113,11 @@ public final class ReplicaHandle {
     private volatile boolean openable;
 
     private volatile Divergence divergence = new Divergence();
+    /** When the registry has created this replica, on the real clock; null for any other start. */
+    private volatile @Nullable Long createdNs;
+    /** When the replica last lost its leader to a new term, on the real clock; null if it never has. */
+    private volatile @Nullable Long leaderLostNs;
+
     private volatile boolean declinesLeadership;
     /** Whether another voter has a newer build of the application. */
     private volatile boolean outdated;
@@ -396,6 +409,38 @@ public final class ReplicaHandle {
     /** Shares the mark that outlasts this run of the replica. Call before the replica starts. */
     public void setDivergence(Divergence mark) {
         divergence = mark;
+    }
+
+    /** Marks an initial member of a group that the registry is creating. Call before the replica starts. */
+    public void setCreatedAt(long nowNs) {
+        createdNs = nowNs;
+    }
+
+    void onLeaderLost(long nowNs) {
+        leaderLostNs = nowNs;
+    }
+
+    /**
+     * Whether an ordinary election explains the replica's state: the first one of a new group, or the moment of a
+     * leadership transfer, with which placement evens out groups that come and go.
+     */
+    public boolean isInOrdinaryElection(long nowNs) {
+        if (status.hasFailed() || isStuck()) {
+            return false;
+        }
+        long timeoutNs = TimeUnit.MILLISECONDS.toNanos(config().electionTimeoutMs());
+        Long created = createdNs;
+        Long lost = leaderLostNs;
+        return (created != null
+                        && nowNs - created < CREATION_TIMEOUTS * timeoutNs
+                        && leader().term() <= FIRST_LEADER_TERM)
+                || (lost != null
+                        && nowNs - lost < timeoutNs / TRANSFER_SHARE
+                        && status.isActive()
+                        && serving == ServingState.SERVING
+                        && status.symptoms().stream()
+                                .allMatch(each -> each.kind() == ProblemKind.NO_LEADER
+                                        || each.kind() == ProblemKind.LEADER_TRANSFER));
     }
 
     public void declineLeadership() {

@@ -32,6 +32,10 @@ final class StatusPublisher {
     private long lastIndex;
     private long awaitedIndex = Long.MAX_VALUE;
     private long awaitedSinceNs;
+    /** The commit index at which the replica waits for its store or a quorum; -1 while it does not. */
+    private long pendingIndex = -1;
+
+    private long pendingSinceNs;
 
     StatusPublisher(Replica replica, RaftNode raft, ReplicaHandle handle, ReplicaServices services) {
         this.replica = replica;
@@ -43,6 +47,9 @@ final class StatusPublisher {
     @SuppressWarnings("ReferenceEquality") // comparing by identity is enough, and this runs in every iteration
     void publish() {
         if (leader != raft.leaderId() || term != raft.term()) {
+            if (leader != 0 && raft.leaderId() == 0 && raft.term() > term) { // a silent leader is lost within its term
+                handle.onLeaderLost(services.nowNs());
+            }
             leader = raft.leaderId();
             term = raft.term();
             String host = leader == 0 ? "" : replica.hostOf(leader);
@@ -86,6 +93,12 @@ final class StatusPublisher {
         } else {
             List<Symptom> symptoms = override != null ? List.of(override) : replica.symptoms(nowNs);
             boolean advances = isAdvancing(nowNs) && override == null && !lag.cannotServe();
+            if (!hasCommitStalled(symptoms, nowNs) && !advances) {
+                // Another fault makes the symptoms problems, but a busy group always has entries in flight.
+                symptoms = symptoms.stream()
+                        .filter(each -> each.kind() != ProblemKind.COMMIT_PENDING)
+                        .toList();
+            }
             handle.publishPhase(
                     replica.isInstalling() ? ReplicaPhase.INSTALLING : ReplicaPhase.RUNNING,
                     replica.isInstalling() ? ReplicaRole.INSTALLING : role(),
@@ -115,6 +128,17 @@ final class StatusPublisher {
         }
         return index == Long.MAX_VALUE
                 || (index != Serving.FAULT && nowNs - awaitedSinceNs < replica.electionTimeoutNs());
+    }
+
+    /** Whether entries have waited for an election timeout, in which nothing was committed. Call it periodically. */
+    private boolean hasCommitStalled(List<Symptom> symptoms, long nowNs) {
+        long index =
+                symptoms.stream().anyMatch(each -> each.kind() == ProblemKind.COMMIT_PENDING) ? raft.commitIndex() : -1;
+        if (index != pendingIndex) {
+            pendingIndex = index;
+            pendingSinceNs = nowNs;
+        }
+        return index >= 0 && nowNs - pendingSinceNs >= replica.electionTimeoutNs();
     }
 
     /** Publishes that the replica is disabled and knows no leader. */

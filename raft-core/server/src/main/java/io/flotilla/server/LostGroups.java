@@ -20,6 +20,9 @@ import java.util.TreeSet;
 record LostGroups(ServerParts server) {
     private static final Duration ASK = Duration.ofSeconds(2);
 
+    /** A group's replicas vanish this long at most before the registry records its destruction, unless a host fails. */
+    static final Duration RECORDING_DELAY = Duration.ofMillis(500);
+
     /**
      * Whether no server has a replica of a group that the view does not list. One that is down and leaving has none.
      */
@@ -52,6 +55,11 @@ record LostGroups(ServerParts server) {
         view.groups().forEach(group -> registry.remove(group.groupId()));
         registry.entrySet()
                 .removeIf(each -> each.getValue() != GroupState.ACTIVE || !isNowhere(each.getKey(), config, view));
+        if (!registry.isEmpty()) {
+            Await.pause(RECORDING_DELAY);
+            SortedMap<Long, GroupState> later = Await.get(server.host().groups().list(timeout));
+            registry.keySet().removeIf(id -> later.get(id) != GroupState.ACTIVE);
+        }
         return describe(registry.keySet());
     }
 

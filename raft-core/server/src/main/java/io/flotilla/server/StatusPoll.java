@@ -31,6 +31,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -45,7 +46,23 @@ record StatusPoll(ServerParts server, LocalReport local) {
             ClusterView view,
             List<ClusterView.Group> groups,
             List<ClusterView.Group> system,
-            @Nullable Map<Long, GroupState> registry) {}
+            @Nullable Map<Long, GroupState> registry) {
+        /** The metadata leader reports a creation that is stuck. */
+        boolean isBeingCreated(ClusterView.Group group) {
+            return registry != null && registry.get(group.groupId()) == GroupState.CREATING;
+        }
+
+        /** The groups that would raise an alarm, although every server has answered. */
+        List<Long> suspects() {
+            return registry == null || !view.hosts().values().stream().allMatch(ClusterView.Host::up)
+                    ? List.of()
+                    : groups.stream()
+                            .filter(group -> Stream.of(GroupCondition.values())
+                                    .anyMatch(each -> each.holds(group, view, id -> true)))
+                            .map(ClusterView.Group::groupId)
+                            .toList();
+        }
+    }
 
     ClusterStatus cluster() {
         NodeHost host = server.host();
@@ -80,7 +97,7 @@ record StatusPoll(ServerParts server, LocalReport local) {
                 config == null ? 0 : config.replicas(),
                 found.groups.size(),
                 (int) found.groups.stream()
-                        .filter(group -> group.leader().isEmpty())
+                        .filter(group -> group.leader().isEmpty() && !found.isBeingCreated(group))
                         .count(),
                 (int) found.view.groups().stream()
                         .filter(ClusterView.Group::isMoving)
@@ -161,11 +178,45 @@ record StatusPoll(ServerParts server, LocalReport local) {
         return CompletableFuture.completedFuture(null);
     }
 
+    /**
+     * The registry and the servers answer at different times, so a group that comes or goes can look broken. A suspect
+     * therefore counts only if the registry has the same state for it before and after a second poll.
+     */
     private Found find() {
-        CompletableFuture<@Nullable SortedMap<Long, GroupState>> listed =
-                server.host().hooks().listAll(ASK).handle((groups, noQuorum) -> groups);
-        ClusterView view = Await.get(server.host().placement().observe(ASK));
-        SortedMap<Long, GroupState> registry = Await.get(listed);
+        CompletableFuture<@Nullable SortedMap<Long, GroupState>> listed = list();
+        Found first = join(observe(), Await.get(listed), Set.of());
+        Map<Long, GroupState> before = first.registry;
+        if (before == null || first.suspects().isEmpty()) {
+            return first;
+        }
+        Found second = join(observe(), before, Set.of());
+        List<Long> suspects = second.suspects();
+        if (suspects.isEmpty()) {
+            return second;
+        }
+        Await.pause(LostGroups.RECORDING_DELAY);
+        Map<Long, GroupState> after = Await.get(list());
+        return after == null
+                ? second
+                : join(
+                        second.view,
+                        before,
+                        suspects.stream()
+                                .filter(id -> before.get(id) != after.get(id))
+                                .collect(Collectors.toSet()));
+    }
+
+    /** Completes with null if the metadata group has no quorum. */
+    private CompletableFuture<@Nullable SortedMap<Long, GroupState>> list() {
+        return server.host().hooks().listAll(ASK).handle((groups, noQuorum) -> groups);
+    }
+
+    private ClusterView observe() {
+        return Await.get(server.host().placement().observe(ASK));
+    }
+
+    /** @param changed the application's groups to leave out */
+    private Found join(ClusterView view, @Nullable Map<Long, GroupState> registry, Set<Long> changed) {
         SortedMap<Long, ClusterView.Group> groups = new TreeMap<>();
         view.groups().forEach(group -> groups.put(group.groupId(), group));
         if (registry != null) {
@@ -183,7 +234,7 @@ record StatusPoll(ServerParts server, LocalReport local) {
         List<ClusterView.Group> system = server.systemGroups().keySet().stream()
                 .flatMap(id -> Stream.ofNullable(groups.get(id)))
                 .toList();
-        groups.keySet().removeIf(ReservedGroups::contains);
+        groups.keySet().removeIf(id -> ReservedGroups.contains(id) || changed.contains(id));
         return new Found(view, List.copyOf(groups.values()), system, registry);
     }
 
@@ -295,7 +346,8 @@ record StatusPoll(ServerParts server, LocalReport local) {
             }
         }
         List<ClusterView.Group> existing = found.groups.stream()
-                .filter(group -> !isGone(group, config, found) && !found.system.contains(group))
+                .filter(group ->
+                        !isGone(group, config, found) && !found.system.contains(group) && !found.isBeingCreated(group))
                 .toList();
         problems.addAll(new LostGroups(server)
                 .describe(Stream.concat(found.system.stream(), found.groups.stream())

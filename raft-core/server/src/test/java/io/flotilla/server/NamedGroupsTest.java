@@ -87,6 +87,26 @@ class NamedGroupsTest {
 
     @Test
     @Tag("long")
+    void statusStaysHealthyWhileNamesComeAndGo() {
+        try (TestCluster cluster = new TestCluster(root, "jobs", "a", "b", "c")) {
+            NamedGroups jobs = NamedGroups.of(cluster.startReady("a", "b", "c").client());
+            jobs.create("first", timeout).join();
+            cluster.awaitSettled();
+            CompletableFuture<?> work =
+                    CompletableFuture.runAsync(() -> IntStream.range(0, 150).forEach(job -> {
+                        jobs.create("job", timeout).join();
+                        jobs.destroy("job", timeout).join();
+                    }));
+
+            while (!work.isDone()) {
+                assertThat(cluster.admin().status(timeout)).matches(ClusterStatus::isHealthy);
+            }
+            work.join();
+        }
+    }
+
+    @Test
+    @Tag("long")
     void backupDuringASwitchHasTheSuccessorAndItsRestoreKeepsTheNames() {
         Path backup = root.resolve("backup");
         Backup taken;

@@ -84,10 +84,15 @@ public record HostStatus(
 
     private boolean isReady(ReplicaHandle handle) {
         return handle.isRemoved()
+                || isInOrdinaryElection(handle)
                 || isExtra(handle)
                 || (handle.status().isReady()
                         && !isCatchingUp(handle)
                         && !(handle.serving() == ServingState.BEHIND && peersKeepUp(handle)));
+    }
+
+    private boolean isInOrdinaryElection(ReplicaHandle handle) {
+        return handle.isInOrdinaryElection(engine.network().clock().nanoTime());
     }
 
     /**
@@ -183,9 +188,10 @@ public record HostStatus(
         });
         Set<Long> unready = new TreeSet<>(unreadyGroups);
         replicas.all().forEach(handle -> {
-            if (!handle.status().isRoutine() && !handle.isStuck() && !handle.isRemoved()) {
+            boolean elects = isInOrdinaryElection(handle);
+            if (!handle.status().isRoutine() && !handle.isStuck() && !handle.isRemoved() && !elects) {
                 problems.addAll(handle.problems());
-            } else if (handle.status().isReady() && isCatchingUp(handle)) {
+            } else if (handle.status().isReady() && isCatchingUp(handle) && !elects) {
                 problems.add(ofReplica(ProblemKind.CATCHING_UP, handle, "is catching up after its start"));
             } else if (unready.contains(handle.config().groupId()) && !handle.isStuck()) {
                 problems.add(ofReplica(ProblemKind.CATCHING_UP, handle, "is behind its group, and cannot serve yet"));

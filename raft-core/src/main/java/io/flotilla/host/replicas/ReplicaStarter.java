@@ -227,9 +227,13 @@ public final class ReplicaStarter {
         HardState hardState = new HardState(1, 0, 1);
         TermRuns terms = new TermRuns(0, 0);
         terms.append(1, 1, 1);
+        ReplicaHandle handle = createHandle(group, entry.group, machine);
+        if (ReplicaCatalog.isFromRegistry(entry.group)) {
+            handle.setCreatedAt(engine.network().clock().nanoTime());
+        }
         return buildStart(
                 entry,
-                createHandle(group, entry.group, machine),
+                handle,
                 new InitialState(hardState, terms, 1, initial, 0),
                 new LogWrite(entry.key(), groupUid, 1, hardState, 1, List.of(block), 0));
     }

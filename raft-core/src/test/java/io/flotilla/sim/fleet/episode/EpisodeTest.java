@@ -75,6 +75,11 @@ class EpisodeTest {
     }
 
     @Test
+    void ordinaryWorkRaisesNoAlarm() {
+        forEachSeed(4 * SEEDS, OrdinaryWork::run);
+    }
+
+    @Test
     void growthKeepsAllCopies() {
         forEachSeed(Growth::run);
     }

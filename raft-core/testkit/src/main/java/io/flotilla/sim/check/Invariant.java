@@ -111,6 +111,7 @@ public enum Invariant {
     MINORITY_IS_SILENT("after a check, no read, export or new replica gets a state that differs from the majority's"),
     NEW_GROUP_VERSION(
             "a created or restored group serves only at the version that the cluster required before the call"),
+    NO_FALSE_ALARM("no host has a problem while names come and go, and no group that commits waits for a quorum"),
     ONE_GROUP_PER_NAME(
             "each name is linearizable through restores and repairs, its recorded changes finish and leave no group,"
                     + " and a repeated restore returns the same id"),
