@@ -16,9 +16,12 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Collectors;
@@ -30,13 +33,14 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Each group has a fixed moment in each interval of the wall clock, at which its leader checks it. So the checks are
  * spread evenly, and restarts and changes of leader do not postpone them. A difference is stored in the server's
- * directory, and is checked again until the replicas are equal.
+ * directory, and is checked again until the replicas are equal. So is a group whose local replica is marked as differing, first soon after the start, because a restart may have corrected it.
  */
 final class ReplicaAudit {
     static final String FILE = "differences.json";
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaAudit.class);
     private static final Duration TIMEOUT = Duration.ofHours(1);
+    private static final long FIRST_PAUSE_MS = 2_000;
     private static final long MAX_PAUSE_MS = 30_000;
     /** Repeated checks of groups that differ take at most this share of the time. */
     private static final int RECHECK_PAUSE_FACTOR = 10;
@@ -106,8 +110,8 @@ final class ReplicaAudit {
     private void run() {
         long lastMs = System.currentTimeMillis();
         try {
-            while (true) {
-                Thread.sleep(intervalMs == 0 ? MAX_PAUSE_MS : Math.min(MAX_PAUSE_MS, intervalMs / 4));
+            for (long pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(MAX_PAUSE_MS, 2 * pauseMs)) {
+                Thread.sleep(intervalMs == 0 ? pauseMs : Math.min(pauseMs, intervalMs / 4));
                 long nowMs = System.currentTimeMillis();
                 try {
                     checkDueGroups(lastMs, nowMs);
@@ -145,7 +149,12 @@ final class ReplicaAudit {
     private void recheckDifferences() throws InterruptedException {
         long startNs = System.nanoTime();
         if (startNs - recheckNs >= 0) {
-            for (long group : List.copyOf(differences.keySet())) {
+            Set<Long> groups = new TreeSet<>(differences.keySet());
+            server.host()
+                    .health()
+                    .problemsOf(ProblemKind.REPLICAS_DIFFER)
+                    .forEach(marked -> groups.add(Objects.requireNonNull(marked.group())));
+            for (long group : groups) {
                 check(group);
             }
             recheckNs = System.nanoTime() + RECHECK_PAUSE_FACTOR * (System.nanoTime() - startNs);

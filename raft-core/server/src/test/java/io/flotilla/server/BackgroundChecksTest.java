@@ -70,6 +70,36 @@ class BackgroundChecksTest {
 
     @Test
     @Tag("long")
+    void serverThatStartsWithAMarkChecksTheGroupAgain(@TempDir Path root) {
+        try (TestCluster cluster = new TestCluster(root, "marks", "a", "b", "c").startReady("a", "b", "c")) {
+            cluster.awaitSettled();
+            cluster.miscounting.add("c");
+            cluster.write(1);
+            assertThat(cluster.server("a")
+                            .host()
+                            .groups()
+                            .checkConsistency(1, TIMEOUT)
+                            .join()
+                            .divergent())
+                    .containsExactly("c");
+            cluster.stop("c");
+
+            cluster.startReady("c");
+            assertThat(cluster.server("c").health().has(ProblemKind.REPLICAS_DIFFER))
+                    .isTrue();
+            await().atMost(TIMEOUT)
+                    .untilAsserted(
+                            () -> assertThat(differences(cluster)).anyMatch(line -> line.contains("the state of c.")));
+
+            cluster.stop("c");
+            cluster.miscounting.clear(); // the replay of the log now gives the right count
+            cluster.startReady("c");
+            await().atMost(TIMEOUT).until(() -> !cluster.server("c").health().has(ProblemKind.REPLICAS_DIFFER));
+        }
+    }
+
+    @Test
+    @Tag("long")
     void onlyTheServerWithTheWrongClockHasAProblemUntilItIsCorrected(@TempDir Path root) {
         AtomicLong errorMs = new AtomicLong(-DAY_MS);
         try (TestCluster cluster = new TestCluster(root, "clocks", "a", "b", "c")) {

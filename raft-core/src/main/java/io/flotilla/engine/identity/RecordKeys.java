@@ -100,6 +100,7 @@ public final class RecordKeys {
                 clockKey(groupId),
                 readingKey(groupId),
                 damageKey(groupId),
+                differsKey(groupId),
                 unopenedKey(groupId),
                 initialStoresKey(groupId));
     }
@@ -107,6 +108,11 @@ public final class RecordKeys {
     /** Key of the mark of a damaged state. Its record has the layout of a quarantine. */
     public static String damageKey(long groupId) {
         return "damage/" + groupId;
+    }
+
+    /** Key of the mark of a replica that differs from its group. Its record has the layout of a quarantine. */
+    public static String differsKey(long groupId) {
+        return "differs/" + groupId;
     }
 
     /** Key of the mark of a state that failed to open at its last start. Its record has the layout of a quarantine. */

@@ -1,7 +1,10 @@
 package io.flotilla.host.consistency;
 
 import io.flotilla.ConsistencyReport;
+import io.flotilla.codec.RecordCodec;
+import io.flotilla.codec.StoredRecord.QuarantineRecord;
 import io.flotilla.engine.Engine;
+import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.worker.Control;
 import io.flotilla.host.calls.HostCallRouter;
 import io.flotilla.host.calls.HostService;
@@ -12,6 +15,7 @@ import io.flotilla.model.Membership;
 import io.flotilla.replica.Divergence;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.Futures;
+import io.flotilla.spi.WriteBatch.RecordWrite;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,7 +55,7 @@ public final class Verdicts {
         hosts.register(SERVICE, this::accept);
     }
 
-    /** Completes normally once each host has taken its verdict or has failed to. */
+    /** Completes normally once each host has stored its verdict or has failed to. */
     CompletableFuture<?> announce(ConsistencyReport report, Membership membership) {
         List<CompletableFuture<byte[]>> calls = new ArrayList<>();
         // While the missing hashes could still make a majority, the check says nothing about any replica.
@@ -70,23 +74,38 @@ public final class Verdicts {
 
     private CompletableFuture<byte[]> accept(Verdict verdict) {
         ReplicaCatalog.Entry entry = catalog.get(verdict.groupId);
-        if (entry != null
-                && entry.key().replicaId() == verdict.replicaId
-                && entry.divergence.onChecked(verdict.index, verdict.differs)) {
-            if (verdict.differs) {
-                engine.groupLog().error(LOG, verdict.groupId, Divergence.describe(entry.key()));
-            } else {
-                engine.groupLog()
-                        .info(
-                                LOG,
-                                verdict.groupId,
-                                entry.key() + " no longer differs from a majority, and answers reads again");
-            }
-            ReplicaHandle handle = replicas.member(verdict.groupId);
-            if (handle != null) {
-                engine.workers().of(verdict.groupId).submit(new Control.LeadershipDeclined(handle));
-            }
+        if (entry == null || entry.key().replicaId() != verdict.replicaId) {
+            return CompletableFuture.completedFuture(new byte[0]);
         }
-        return CompletableFuture.completedFuture(new byte[0]);
+        CompletableFuture<?> stored;
+        synchronized (this) { // so that the last write has the last verdict
+            if (!entry.divergence.onChecked(verdict.index, verdict.differs)) {
+                return CompletableFuture.completedFuture(new byte[0]);
+            }
+            stored = engine.workers().saveRecord(verdict.groupId, recordWrite(verdict));
+        }
+        if (verdict.differs) {
+            engine.groupLog().error(LOG, verdict.groupId, Divergence.describe(entry.key()));
+        } else {
+            engine.groupLog()
+                    .info(
+                            LOG,
+                            verdict.groupId,
+                            entry.key() + " no longer differs from a majority, and answers reads again");
+        }
+        ReplicaHandle handle = replicas.member(verdict.groupId);
+        if (handle != null) {
+            engine.workers().of(verdict.groupId).submit(new Control.LeadershipDeclined(handle));
+        }
+        return stored.thenApply(durable -> new byte[0]);
+    }
+
+    private static RecordWrite recordWrite(Verdict verdict) {
+        String reason = "it differed at index " + verdict.index;
+        return new RecordWrite(
+                RecordKeys.differsKey(verdict.groupId),
+                verdict.differs
+                        ? RecordCodec.encode(new QuarantineRecord(verdict.groupId, verdict.replicaId, reason))
+                        : null);
     }
 }

@@ -163,6 +163,8 @@ public final class OfflineRepair {
                 batch,
                 RecordKeys.membershipsKey(group.groupId()),
                 new MembershipsRecord(group.groupId(), group.groupUid(), memberships));
+        // Its state is now the group's.
+        batch.records().add(new RecordWrite(RecordKeys.differsKey(group.groupId()), null));
         host.save(batch);
         TermRuns terms = log.terms().copy();
         terms.append(index, index, term);

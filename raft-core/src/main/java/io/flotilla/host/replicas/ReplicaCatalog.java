@@ -165,6 +165,9 @@ public final class ReplicaCatalog {
                 Entry entry = new Entry(
                         new GroupRecord(read.groupId(), read.replicaId(), read.groupUid(), read.kindCode(), shared));
                 load(entry, records);
+                QuarantineRecord differs = read(records, RecordKeys.differsKey(read.groupId()), QuarantineRecord.class);
+                // Release 0.13 leaves the mark behind when it rebuilds the replica.
+                entry.divergence.onChecked(0, differs != null && differs.replicaId() == read.replicaId());
                 UnreadCommands.restore(
                         entry, read(records, RecordKeys.readingKey(read.groupId()), StoredRecord.ReadingRecord.class));
                 entries.put(read.groupId(), entry);

@@ -8,12 +8,14 @@ import io.flotilla.ConsistencyReport;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.ProblemKind;
+import io.flotilla.StoppedHost;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.SkewedCounter;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
@@ -82,6 +84,26 @@ class DivergenceTest {
 
         fleet.await(fleet.host(1).groups().rebuild(1, Fleet.LONG));
         assertThat(readLocally(1)).isEqualTo(1);
+    }
+
+    @Test
+    void markOutlastsACrashUntilARepair() {
+        start(3);
+        fleet.compact(1, 2, 3);
+        check();
+        fleet.stage.crash("h1");
+        fleet.start(1);
+        fleet.await(fleet.host(1).ready(1, TIMEOUT));
+
+        assertThat(read(1)).isEqualTo(1);
+        assertThatThrownBy(() -> readLocally(1)).hasMessageContaining("differs from a majority");
+
+        List.of("h1", "h2", "h3").forEach(fleet.stage::crash);
+        try (StoppedHost stopped = fleet.stage.stopped("h1")) {
+            stopped.repair(stopped.plan(1));
+        }
+        fleet.start(1);
+        assertThat(read(1)).isEqualTo(2);
     }
 
     @Test

@@ -5,6 +5,7 @@ import static io.flotilla.sim.fleet.episode.Episode.TIMEOUT;
 import io.flotilla.ConsistencyReport;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.ProblemKind;
 import io.flotilla.fleet.SkewedCounter;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.statemachine.StateMachineFactory;
@@ -53,6 +54,9 @@ final class DivergentReplica {
         episode.require(report.divergent().equals(List.of(wrong)), () -> "the check reports " + report);
         requireCountOn(Episode.HOSTS);
         requireNoStaleRead();
+        if (episode.numbers.chance(60)) {
+            restartTheWrongHost();
+        }
         if (episode.numbers.chance(50)) {
             crashTheLeader();
         }
@@ -66,6 +70,20 @@ final class DivergentReplica {
         ConsistencyReport last = episode.await(host("h5").groups().checkConsistency(GROUP, TIMEOUT));
         episode.require(last.isConsistent(), () -> "after the rebuild, the check reports " + last);
         requireCount(wrong, host(wrong).staleRead(GROUP, new byte[0]));
+        episode.stage.crash(wrong);
+        episode.await(episode.open(wrong).ready(GROUP, TIMEOUT));
+        episode.require(!host(wrong).health().has(ProblemKind.REPLICAS_DIFFER), () -> "the mark outlasts the rebuild");
+    }
+
+    /** Its snapshot has the wrong count. */
+    private void restartTheWrongHost() {
+        episode.stage.crash(wrong);
+        episode.stage.runFor(episode.numbers.pick(0, 5_000));
+        episode.await(episode.open(wrong).ready(GROUP, TIMEOUT));
+        episode.require(host(wrong).health().has(ProblemKind.REPLICAS_DIFFER), () -> "the restart clears the mark");
+        requireNoStaleRead();
+        requireCountOn(Episode.HOSTS);
+        episode.stage.runFor(5_000); // it may have won an election, and must hand over
     }
 
     /** The wrong replica's vote is needed then, and it may win the election. */

@@ -108,7 +108,8 @@ public enum Invariant {
     RUNNING_CLIENTS("during a lasting fault, a running client soon writes, reads and receives whatever a new one does"),
     EDITED_MEMBERS_REFUSED("edited initial members start no second group, and do not stop the running one"),
     SLOW_READS("a slow query is repeated only after a fault, leaves a failed leader, and takes turns with commands"),
-    MINORITY_IS_SILENT("after a check, no read, export or new replica gets a state that differs from the majority's"),
+    MINORITY_IS_SILENT(
+            "after a check, also across restarts, no read, export or new replica gets a state that differs from the majority's"),
     NEW_GROUP_VERSION(
             "a created or restored group serves only at the version that the cluster required before the call"),
     NO_FALSE_ALARM("no host has a problem while names come and go, and no group that commits waits for a quorum"),
