@@ -41,6 +41,11 @@ public final class HostEvents implements GroupEvents {
     private final CompletableFuture<GroupCallServer> server = new CompletableFuture<>();
     private final CompletableFuture<HostCallRouter> hostCalls = new CompletableFuture<>();
     private final CompletableFuture<ReplicaCatalog> catalog = new CompletableFuture<>();
+    /** Whether a replica has become active since the host was opened. */
+    private volatile boolean hasActivated;
+    /** Whether a recorded replica had run before; null until that is needed. */
+    private volatile @Nullable Boolean hadRun;
+
     private final CompletableFuture<Engine> engine = new CompletableFuture<>();
     private volatile Consumer<Message> inactiveReplicas = message -> {};
     private volatile Consumer<HostMessage.Destroyed> destructions = group -> {};
@@ -201,6 +206,25 @@ public final class HostEvents implements GroupEvents {
     @Override
     public void onBootstrappedAlone(long groupId) {
         engine.join().onBootstrapped(groupId, List.of());
+    }
+
+    @Override
+    public void onActivated() {
+        hasActivated = true;
+    }
+
+    @Override
+    public boolean isStoreNew() {
+        if (hasActivated) {
+            return false;
+        }
+        Boolean known = hadRun;
+        if (known == null) {
+            known = catalog.join().all().stream()
+                    .anyMatch(entry -> RecordedProgress.of(entry, null).hasRun(() -> isImported(entry.group)));
+            hadRun = known;
+        }
+        return !known;
     }
 
     @Override

@@ -257,9 +257,14 @@ public final class Fleet extends Rig {
     public Fleet create(long group, int voters) {
         Map<Long, String> members = membersOn(
                 IntStream.rangeClosed(1, voters).mapToObj(id -> "h" + id).toList());
-        members.forEach((id, host) -> stage.host(host)
+        Runnable start = () -> members.forEach((id, host) -> stage.host(host)
                 .startReplica(
                         groupSettings.apply(GroupConfig.founding(group, id, members)), machines.apply(host, group)));
+        if (voters == 1) {
+            bootstrapAlone("h1", group, start);
+        } else {
+            start.run();
+        }
         await(host(1).transferLeadership(group, 1, TIMEOUT));
         members.values().forEach(host -> await(stage.host(host).ready(group, TIMEOUT)));
         return this;

@@ -5,6 +5,7 @@ import io.flotilla.placement.PlacementConfig;
 import io.flotilla.sim.Setting;
 import io.flotilla.sim.Shape;
 import io.flotilla.sim.Stage;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -91,6 +92,23 @@ public abstract class Rig implements AutoCloseable {
     public <T extends @Nullable Object> T await(CompletableFuture<T> future) {
         until(future::isDone);
         return future.join();
+    }
+
+    /** Bootstraps a group whose only member is on this host, and lists the peers that are not running only afterwards. */
+    public void bootstrapAlone(String hostId, long groupId, Runnable start) {
+        bootstrapAlone(hostId, groupId, stage.hosts().keySet(), start);
+    }
+
+    /** As the other method, with only these peers listed, because a new store waits for each. */
+    public void bootstrapAlone(String hostId, long groupId, Collection<String> peers, Runnable start) {
+        NodeHost host = host(hostId);
+        Map<String, String> all = host.addresses();
+        Map<String, String> listed = new TreeMap<>(all);
+        listed.keySet().retainAll(peers);
+        host.setAddresses(listed);
+        start.run();
+        await(host.ready(groupId, Duration.ofSeconds(10)));
+        host.setAddresses(all);
     }
 
     /** The status of each running host, on a line of its own. */

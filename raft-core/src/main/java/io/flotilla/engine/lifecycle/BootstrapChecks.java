@@ -1,5 +1,6 @@
 package io.flotilla.engine.lifecycle;
 
+import io.flotilla.ProblemKind;
 import io.flotilla.codec.HostMessage.BootstrapAnswer;
 import io.flotilla.codec.HostMessage.BootstrapQuery;
 import io.flotilla.engine.identity.AddressBook;
@@ -9,9 +10,12 @@ import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.model.Membership;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.replica.ReplicaPhase;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,7 +33,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A group's only initial member has no other member that could notice a lost disk. So it asks every configured
  * peer, and is deleted if one has run any group with its id: had this store run that group, the replica would not be
- * empty. No peer is skipped while peers refuse this host as wiped.
+ * empty. No peer is skipped while peers refuse this host as wiped, nor while this store is new: it may stand in for a disk that is not mounted.
  *
  * <p>Safety argument. The check only delays or deletes a replica that is not active, and a query changes nothing on the
  * host that answers. A deleted replica was in term 1 with only its bootstrap entry, so it has neither voted nor
@@ -47,6 +51,11 @@ public final class BootstrapChecks {
         final BootstrapQuery.Group group;
         /** The hosts that have run another group with the id. They are not skipped while they are down. */
         final List<String> required = new ArrayList<>(0);
+
+        /** The hosts that have answered in any round that they have no such group. */
+        final Set<String> answered = new TreeSet<>();
+        /** The hosts that a new store must still hear from, as of this round. */
+        final Set<String> awaited = new TreeSet<>();
 
         int unanswered;
         /** Why this round has failed; null so far. */
@@ -68,6 +77,9 @@ public final class BootstrapChecks {
 
         @Override
         public void onAnswer(String host, BootstrapAnswer.@Nullable Known known) {
+            if (known == null) {
+                answered.add(host);
+            }
             if (known != null && known.hasRun() && known.groupUid() == group.groupUid() && isNewSoleMember(start)) {
                 otherGroupHasRun = true;
                 obstacle = "host " + host + " has run group " + group.groupId() + " with an earlier store of this host";
@@ -98,6 +110,10 @@ public final class BootstrapChecks {
                 obstacle = "peers know this host with an earlier store, so host " + host
                         + " does not say whether it has group " + group.groupId()
                         + "; open this host with joining(true)";
+            } else if (isNewSoleMember(start)
+                    && !answered.contains(host)
+                    && lifecycle.events().isStoreNew()) {
+                awaited.add(host);
             }
             onSettled();
         }
@@ -177,6 +193,7 @@ public final class BootstrapChecks {
     private void beginRound(Check check) {
         if (check.isCurrent()) {
             check.obstacle = null;
+            check.awaited.clear();
             check.otherGroupHasRun = false;
             List<String> hosts =
                     isNewSoleMember(check.start) ? peers.addresses().configuredPeers() : check.start.waitFor();
@@ -190,7 +207,9 @@ public final class BootstrapChecks {
 
     private void decide(Check check) {
         ReplicaHandle handle = check.start.handle();
-        if (check.obstacle == null) {
+        if (check.obstacle == null && !check.awaited.isEmpty()) {
+            awaitPeers(check);
+        } else if (check.obstacle == null) {
             lifecycle.onChecked(check.start);
         } else if (check.otherGroupHasRun && isEmpty(check.start.start())) {
             String reason = check.obstacle + ". This replica was deleted before it served. To add this host to that"
@@ -212,6 +231,19 @@ public final class BootstrapChecks {
             handle.publishWaiting(reason);
             failed.add(check);
         }
+    }
+
+    /** Requests wait as for any other start, because the peers may only be late. */
+    private void awaitPeers(Check check) {
+        ReplicaHandle handle = check.start.handle();
+        String text = "waiting: this host's store is new, and the configured peers " + check.awaited
+                + " have not answered whether they have group " + check.group.groupId()
+                + ". If this host has run before, mount its disk, or start the replica with GroupConfig.joining; otherwise start those peers, or list them later";
+        if (!text.equals(handle.status().text())) {
+            lifecycle.groupLog().warn(LOG, check.group.groupId(), handle.key() + " is " + text);
+            handle.publishPhase(ReplicaPhase.CHECKING, ProblemKind.AWAITING_MEMBERS, text);
+        }
+        failed.add(check);
     }
 
     /** Called when a connection to or from a peer has been opened. */

@@ -299,6 +299,7 @@ public final class Lifecycle {
         if (BootstrapChecks.isNewSoleMember(start)) {
             host.events().onBootstrappedAlone(groupId);
         }
+        host.events().onActivated();
         activate(start);
     }
 

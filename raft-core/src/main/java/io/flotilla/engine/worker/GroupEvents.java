@@ -105,6 +105,14 @@ public interface GroupEvents {
     /** Reports that a group's only initial member becomes active for the first time. Called on the step worker. */
     default void onBootstrappedAlone(long groupId) {}
 
+    /** Reports that a replica becomes active. Called on the step worker. */
+    default void onActivated() {}
+
+    /** Whether no replica of this store is known to have been active, so that it may stand in for a lost one. */
+    default boolean isStoreNew() {
+        return false;
+    }
+
     /** Whether a peer knows an earlier store of this host, which has not asked to join. */
     default boolean isRefusedAsWiped() {
         return false;

@@ -69,8 +69,8 @@ class BootstrapConflictTest {
     void emptySingleMemberGroupYieldsInAConflict() {
         runFirstTwo();
         List.of(1, 2).forEach(peer -> sim.mute(3, peer));
-        NodeHost third = startThird();
-        sim.await(third.ready(1, Fleet.TIMEOUT));
+        NodeHost third = sim.host(3);
+        sim.bootstrapAlone("h3", 1, List.of(), this::startThird);
         for (String peer : List.of("h1", "h2")) {
             stage.setLoss("h3", peer, 0);
             stage.setLoss(peer, "h3", 0);
@@ -98,7 +98,8 @@ class BootstrapConflictTest {
     @Test
     void newGroupYieldsToAGroupWithCommands() {
         stage.partition(List.of("h3"), List.of("h1", "h2")); // first, so that h3 cannot report its group
-        NodeHost third = startThird();
+        NodeHost third = sim.host(3);
+        sim.bootstrapAlone("h3", 1, List.of(), this::startThird);
         assertThat(sim.await(sim.propose(3, 1, "first")).value()).isEqualTo(1);
         runFirstTwo();
         stage.heal();

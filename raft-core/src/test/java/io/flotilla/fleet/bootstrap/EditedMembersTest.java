@@ -47,7 +47,7 @@ class EditedMembersTest {
 
     private void runAlone() {
         open(1);
-        bootstrap(1, ALONE, 1);
+        fleet.bootstrapAlone("h1", 1, () -> bootstrap(1, ALONE, 1));
         fleet.write(1);
     }
 
@@ -96,7 +96,8 @@ class EditedMembersTest {
     @Test
     void bootstrapWaitsForEachSparseIdOfAHostThatIsDown() {
         open(1);
-        LongStream.rangeClosed(1, 1_100).forEach(i -> bootstrap(10 * i, ALONE, 1));
+        fleet.bootstrapAlone(
+                "h1", 10, () -> LongStream.rangeClosed(1, 1_100).forEach(i -> bootstrap(10 * i, ALONE, 1)));
         fleet.await(fleet.host(1).propose(11_000, COMMAND, TIMEOUT, Routing.FORWARD));
         open(2, 3);
         stage.runFor(2_000);
@@ -115,7 +116,7 @@ class EditedMembersTest {
     void groupCreatedAfterTheFirstConnectionIsAwaited() {
         open(1, 2, 3);
         stage.runFor(2_000);
-        bootstrap(1, ALONE, 1);
+        fleet.bootstrapAlone("h1", 1, () -> bootstrap(1, ALONE, 1));
         fleet.write(1);
         stage.runFor(3_000);
         fleet.crash(1);
@@ -186,8 +187,7 @@ class EditedMembersTest {
     void runningGroupWithoutCommandsIsNotStopped() {
         open(1, 2, 3);
         stage.runFor(2_000);
-        bootstrap(1, ALONE, 1);
-        fleet.await(fleet.host(1).ready(1, TIMEOUT));
+        fleet.bootstrapAlone("h1", 1, () -> bootstrap(1, ALONE, 1));
         bootstrap(1, MEMBERS, 2, 3);
 
         awaitDeleted(2, 3);
@@ -220,7 +220,7 @@ class EditedMembersTest {
     void restartedHostsWaitForAPeerThatConnectsLate() {
         open(1, 2, 3);
         stage.runFor(2_000);
-        bootstrap(1, ALONE, 1);
+        fleet.bootstrapAlone("h1", 1, () -> bootstrap(1, ALONE, 1));
         fleet.write(1);
         fleet.crash(1);
         fleet.restart(2);
@@ -276,7 +276,7 @@ class EditedMembersTest {
         bootstrap(1, five, 1, 2, 3);
         fleet.write(1);
         stage.partition(List.of("h4"), Fleet.HOSTS);
-        bootstrap(1, Map.of(4L, "h4"), 4);
+        fleet.bootstrapAlone("h4", 1, List.of(), () -> bootstrap(1, Map.of(4L, "h4"), 4));
         fleet.write(4);
 
         bootstrap(1, five, 5);
@@ -310,7 +310,8 @@ class EditedMembersTest {
     @Test
     void moreGroupsThanOneQueryHoldsAreAllChecked() {
         open(1);
-        LongStream.rangeClosed(1, 3_000).forEach(group -> bootstrap(group, ALONE, 1));
+        fleet.bootstrapAlone(
+                "h1", 1, () -> LongStream.rangeClosed(1, 3_000).forEach(group -> bootstrap(group, ALONE, 1)));
         stage.runFor(5_000);
         NodeHost second = stage.start("h2");
         LongStream.rangeClosed(1, 3_001).forEach(group -> bootstrap(group, Map.of(1L, "h1", 2L, "h2"), 2));

@@ -71,15 +71,42 @@ class SoleMemberTest {
     }
 
     @Test
-    void peerThatIsDownDelaysOnlyTheFirstStart() {
+    void newStoreWaitsUntilEachPeerHasAnsweredOnce() {
         Fleet fleet = Fleet.unstarted(1, 0, false);
         NodeHost host = fleet.stage.start("h1");
 
         host.startReplica(alone(1), CounterMachine.factory());
-        fleet.assertFails(host.ready(1, Fleet.SHORT), FlotillaException.DeadlineExceeded.class, Outcome.NOT_APPLIED);
+        fleet.assertFails(host.ready(1, Fleet.MEDIUM), FlotillaException.DeadlineExceeded.class, Outcome.NOT_APPLIED);
+        assertThat(host.health().problemsOf(ProblemKind.AWAITING_MEMBERS))
+                .singleElement()
+                .asString()
+                .contains("[h2, h3]", "mount its disk", "list them later");
+        fleet.stage.start("h2");
+        fleet.until(() -> host.status().contains("peers [h3]"));
+        fleet.stage.crash("h2");
+        fleet.stage.start("h3");
+        fleet.await(host.ready(1, TIMEOUT));
+
+        fleet.stage.crash("h3");
+        fleet.stage.crash("h1");
+        NodeHost again = fleet.stage.start("h1");
+        again.startReplica(alone(2), CounterMachine.factory());
+        fleet.await(again.ready(2, TIMEOUT));
+    }
+
+    @Test
+    void newStoreStartsOnceItsPeersAreUnlistedAndThenWaitsNoMore() {
+        Fleet fleet = Fleet.unstarted(1, 0, false);
+        NodeHost host = fleet.stage.start("h1");
+        Map<String, String> peers = host.addresses();
+        host.startReplica(alone(1), CounterMachine.factory());
+        fleet.until(() -> host.status().contains("list them later"));
+
+        host.setAddresses(Map.of());
         fleet.await(host.ready(1, Fleet.MEDIUM));
 
+        host.setAddresses(peers);
         host.startReplica(alone(2), CounterMachine.factory());
-        fleet.await(host.ready(2, Fleet.SHORT));
+        fleet.await(host.ready(2, Fleet.MEDIUM));
     }
 }

@@ -66,6 +66,7 @@ class BatchedAnswersTest {
     @BeforeEach
     void start() {
         stage.configure((host, config) -> config.clients(Service.OPEN));
+        stage.setPeerAddresses("h1", Map.of());
         stage.start("h1")
                 .startReplica(
                         GroupConfig.founding(1, 1, Map.of(1L, "h1")),

@@ -40,6 +40,10 @@ class BackgroundHashTest {
     private final Fleet fleet = new Fleet(StateMachineKind.IN_MEMORY);
     private final List<String> events = new ArrayList<>();
 
+    BackgroundHashTest() {
+        fleet.start(5); // a group with one member waits for all peers
+    }
+
     @Test
     void typedStateMachinesAreComparedByEitherKindOfHash() {
         start(

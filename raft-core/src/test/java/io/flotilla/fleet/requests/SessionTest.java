@@ -86,6 +86,7 @@ class SessionTest {
                     session.propose(command, TIMEOUT), FlotillaException.ResultUnavailable.class, Outcome.APPLIED);
             fleet.stage.runFor(i * 11_000L);
             fleet.restart(2);
+            fleet.stage.runFor(2_000); // until h4 has connected again
         }
         assertThat(fleet.await(session.propose(COMMAND, TIMEOUT)).value()).isEqualTo(2);
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.NodeHost;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
@@ -25,6 +26,11 @@ class RestartStateTest {
     private final Fleet sim = Fleet.on(stage, 1);
     private final HostCounter onDisk = new HostCounter(StateMachineKind.ON_DISK, 0);
 
+    private void startAlone(GroupConfig group, StateMachineFactory factory) {
+        NodeHost host = stage.start("h1");
+        sim.bootstrapAlone("h1", 1, () -> host.startReplica(group, factory));
+    }
+
     private void restart(StateMachineFactory factory) {
         stage.crash("h1");
         stage.start("h1").startReplica(1, factory);
@@ -41,7 +47,7 @@ class RestartStateTest {
 
     @Test
     void idleOnDiskGroupRestartsAfterRepeatedSnapshots() {
-        stage.start("h1").startReplica(ALONE, onDisk.factory());
+        startAlone(ALONE, onDisk.factory());
         sim.await(sim.propose(1, 1, "only command"));
 
         for (int i = 0; i < 4; i++) {
@@ -54,7 +60,7 @@ class RestartStateTest {
 
     @Test
     void onDiskStateBehindTheLogIsRestoredEvenIfTheFirstAttemptIsTorn() {
-        stage.start("h1").startReplica(ALONE, onDisk.factory());
+        startAlone(ALONE, onDisk.factory());
         sim.await(sim.propose(1, 1, "only command"));
         snapshotAndCompact();
         HostCounter behind = new HostCounter(StateMachineKind.ON_DISK, 0);
@@ -74,7 +80,7 @@ class RestartStateTest {
     @Test
     void settingsOfTheLastStartAreKept() {
         StateMachineFactory factory = new HostCounter(StateMachineKind.IN_MEMORY, 0).factory();
-        stage.start("h1").startReplica(ALONE.withSnapshotAfter(20, 1 << 20), factory);
+        startAlone(ALONE.withSnapshotAfter(20, 1 << 20), factory);
         sim.awaitReady();
         restart(factory);
         assertThat(snapshotsAfterWrites()).isGreaterThanOrEqualTo(4);
@@ -100,10 +106,9 @@ class RestartStateTest {
         sim.await(sim.host(1).addMember(1, "h2", "", Fleet.MEDIUM));
         stage.crash("h1");
         stage.wipe("h1");
-        stage.crash("h2"); // a peer that is up would prevent the bootstrap
+        stage.crash("h2"); // a peer that is up or listed would prevent the bootstrap
 
-        stage.start("h1").startReplica(ALONE, CounterMachine.factory());
-        sim.await(sim.host(1).ready(1, Fleet.TIMEOUT));
+        startAlone(ALONE, CounterMachine.factory());
         stage.start("h2").startReplica(GroupConfig.joining(1), CounterMachine.factory());
         stage.runFor(3_000);
         assertThat(sim.host(1).health().live()).isFalse();

@@ -29,7 +29,7 @@ class RocksDbStageTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final byte[] DEADLINE = bytes("deadline");
 
-    private final Stage stage = new Stage(3, 1, EngineConfig.DEFAULT);
+    private final Stage stage = new Stage(2, 1, EngineConfig.DEFAULT);
     private final Map<String, RocksDbStores> stores = new TreeMap<>();
     private final List<Long> leaderTerms = new ArrayList<>();
     private long graceMs;
@@ -128,6 +128,7 @@ class RocksDbStageTest {
     @Test
     void timerWaitsForTheGracePeriodAfterARestart() {
         graceMs = 40_000;
+        stage.setPeerAddresses("h1", Map.of());
         stage.start("h1").startReplica(GroupConfig.founding(1, 1, Map.of(1L, "h1")), factory("h1"));
         await(stage.host("h1").sessions().propose(1, bytes("alarm"), TIMEOUT));
         stage.crash("h1");

@@ -80,8 +80,14 @@ final class Episode extends CounterHosts {
     /** Bootstraps the groups {@code [low, high)}, and waits until they are ready. */
     void create(long low, long high, String... hostIds) {
         List<CompletableFuture<?>> ready = new ArrayList<>();
-        LongStream.range(low, high)
-                .forEach(group -> bootstrap(group, List.of(hostIds), host -> ready.add(host.ready(group, TIMEOUT))));
+        LongStream.range(low, high).forEach(group -> {
+            Runnable start = () -> bootstrap(group, List.of(hostIds), host -> ready.add(host.ready(group, TIMEOUT)));
+            if (hostIds.length == 1 && group == low) {
+                bootstrapAlone(hostIds[0], group, start);
+            } else {
+                start.run();
+            }
+        });
         ready.forEach(this::await);
     }
 

@@ -80,6 +80,11 @@ class EpisodeTest {
     }
 
     @Test
+    void newStoreFoundsNoGroupAloneWhilePeersAreDown() {
+        forEachSeed(4 * SEEDS, LoneFounder::run);
+    }
+
+    @Test
     void growthKeepsAllCopies() {
         forEachSeed(Growth::run);
     }

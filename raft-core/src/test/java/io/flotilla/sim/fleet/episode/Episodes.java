@@ -53,6 +53,7 @@ public final class Episodes {
             new Row(8, 7, single("a witness and a drain", WitnessDrain::run)),
             new Row(4, 0, single("a divergent replica", DivergentReplica::run)),
             new Row(4, 1, single("a growing cluster", Growth::run)),
+            new Row(4, 2, single("a lone founder", LoneFounder::run)),
             new Row(4, 1, single("ordinary work", OrdinaryWork::run)),
             new Row(4, 3, List.of(new Entry("episode with versions of new groups", NewGroupVersions::run))),
             new Row(

@@ -5,6 +5,7 @@ import static io.flotilla.sim.fleet.episode.Episode.TIMEOUT;
 import io.flotilla.NodeHost;
 import io.flotilla.RecordedReplica;
 import io.flotilla.Routing;
+import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.sim.check.Invariant;
 import java.util.List;
@@ -39,7 +40,8 @@ final class Growth {
 
     private void grow(boolean inOneUpdate) {
         NodeHost first = episode.open("h1");
-        first.placement().bootstrap(List.of("h1"));
+        episode.bootstrapAlone(
+                "h1", Placement.METADATA_GROUP, () -> first.placement().bootstrap(List.of("h1")));
         episode.await(first.placement().update(PlacementConfig.ofRegistry(1, Map.of("h1", HOST)), TIMEOUT));
         for (long group : groups) {
             episode.await(first.groups().create(group, TIMEOUT));

@@ -113,6 +113,7 @@ public enum Invariant {
     NEW_GROUP_VERSION(
             "a created or restored group serves only at the version that the cluster required before the call"),
     NO_FALSE_ALARM("no host has a problem while names come and go, and no group that commits waits for a quorum"),
+    NO_LONE_FOUNDER("a new store bootstraps no group alone until every configured peer has answered"),
     ONE_GROUP_PER_NAME(
             "each name is linearizable through restores and repairs, its recorded changes finish and leave no group,"
                     + " and a repeated restore returns the same id"),
