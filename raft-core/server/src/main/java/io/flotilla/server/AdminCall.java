@@ -98,6 +98,9 @@ record AdminCall<R>(String name, ClientAccess.Role role, Class<R> answer) {
     /** Takes {@link Request#ofChunk}. */
     static final AdminCall<byte[]> READ_EXPORT = of("read-export", ADMIN, byte[].class);
 
+    /** Takes {@link Request#ofChunk}; see {@link LargeAnswers}. */
+    static final AdminCall<byte[]> READ_ANSWER = of("read-answer", READER, byte[].class);
+
     static final AdminCall<Done> END_EXPORT = of("end-export", ADMIN, Done.class);
 
     /**

@@ -34,7 +34,7 @@ final class AdminCaller {
 
     <R> CompletableFuture<R> onAny(AdminCall<R> call, Request request, Duration timeout) {
         return client.call(call.name(), Json.encode(request.to("", timeout)), timeout)
-                .thenApply(call::decode);
+                .thenCompose(first -> decode(call, first, timeout));
     }
 
     <R> CompletableFuture<R> on(String server, AdminCall<R> call, Request request, Duration timeout) {
@@ -48,7 +48,11 @@ final class AdminCaller {
                         probes.remove(server);
                     }
                 })
-                .thenApply(call::decode);
+                .thenCompose(first -> decode(call, first, timeout));
+    }
+
+    private <R> CompletableFuture<R> decode(AdminCall<R> call, byte[] first, Duration timeout) {
+        return LargeAnswers.decode(call, first, (server, page) -> on(server, AdminCall.READ_ANSWER, page, timeout));
     }
 
     /** Whether this client can reach the server itself. */

@@ -41,6 +41,7 @@ final class AdminServer {
     private final StoppedGroups stopped;
     private final Removals removals;
     private final GroupConflicts conflicts;
+    private final LargeAnswers answers;
 
     AdminServer(ServerParts server, ServerAgent agent, ServerHealth health) {
         this.server = server;
@@ -56,6 +57,7 @@ final class AdminServer {
         this.stopped = health.stopped;
         this.removals = new Removals(server);
         this.conflicts = new GroupConflicts(host);
+        this.answers = new LargeAnswers(server.id());
     }
 
     void register() {
@@ -64,6 +66,9 @@ final class AdminServer {
         conflicts.register();
         serve(AdminCall.INIT, request -> agent.bootstrap.init());
         serveAsync(AdminCall.PING, request -> CompletableFuture.completedFuture(new Done()));
+        serveAsync(
+                AdminCall.READ_ANSWER,
+                request -> CompletableFuture.completedFuture(answers.page(request.text(), request.offset())));
         serveAsync(AdminCall.REPORT, request -> readers.report());
         serveAsync(AdminCall.STATUS, readers::status);
         serveAsync(AdminCall.GROUPS, readers::groups);
@@ -163,7 +168,7 @@ final class AdminServer {
                 return host.calls().call(request.server(), call.name(), passed, request.timeout());
             }
             try {
-                return handler.apply(request).thenApply(call::encode);
+                return handler.apply(request).thenApply(call::encode).thenApply(answers::fit);
             } catch (RejectedExecutionException e) {
                 throw administrators.isShutdown()
                         ? new FlotillaException.Stopped(Outcome.NOT_APPLIED, "server " + server.id() + " is closing")
@@ -231,10 +236,12 @@ final class AdminServer {
                 .membership()
                 .features()
                 .supports(GroupFeatures.NAMES);
-        // No name leads to such a group yet. If one does before the backup ends, the backup follows that name.
+        // No name leads to a group that is being created. If one does before the backup ends, the backup follows that
+        // name. The id of a destroyed one is random, so no backup records it.
         groups.entrySet()
-                .removeIf(each ->
-                        hasNames && each.getValue() == GroupState.CREATING && NamedGroups.isInRange(each.getKey()));
+                .removeIf(each -> hasNames
+                        && NamedGroups.isInRange(each.getKey())
+                        && (each.getValue() == GroupState.CREATING || each.getValue() == GroupState.DESTROYED));
         if (groups.containsValue(GroupState.FAILED)) {
             LostGroups.requireNoFailedData(
                     groups,

@@ -70,13 +70,11 @@ final class StatusCalls {
         if (Hello.of(server).configured()) {
             return own.get();
         }
-        byte[] passed = Json.encode(request.to("", request.timeout()));
+
         return member.get()
-                .thenCompose(found -> found.map(id -> server.host()
-                                .calls()
-                                .call(id, call.name(), passed, request.timeout())
-                                .thenApply(call::decode))
-                        .orElseGet(own));
+                .thenCompose(
+                        found -> found.map(id -> LargeAnswers.call(server.host(), id, call, request.timeout(), request))
+                                .orElseGet(own));
     }
 
     private Optional<String> findMember() {

@@ -15,7 +15,7 @@
  *   <li>membership: {@code Bootstrap}, {@code FirstGroups}, {@code Removals}, {@code ServerAgent} and
  *       {@code ServiceState};
  *   <li>administration: {@code ClusterAdmin}, {@code AdminCall}, {@code AdminCaller}, {@code AdminServer},
- *       {@code ReadyWaits} and {@code ProgressLines};
+ *       {@code LargeAnswers}, {@code ReadyWaits} and {@code ProgressLines};
  *   <li>status: {@code ServerHealth}, {@code LocalReport}, {@code ClusterStatus}, {@code GroupStatus},
  *       {@code StatusCalls}, {@code StatusPoll}, {@code SharedPoll}, {@code StatusWarnings}, {@code StoppedGroups},
  *       {@code LostGroups}, {@code ClockWatch}, {@code ReplicaAudit}, {@code ServerMeters}, {@code Monitor} and
