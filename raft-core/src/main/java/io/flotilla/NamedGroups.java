@@ -16,8 +16,9 @@ import org.jspecify.annotations.Nullable;
  * tenants.propose("acme", command, timeout).join();
  * }</pre>
  *
- * <p>A name has 1 to 255 bytes of UTF-8, and no control character. A new one has no U+FFFD, and no white space at its ends. A name is no access boundary: a client needs the usual
- * roles for {@link #propose} and {@link #query}, the reader's for {@link #idOf}, and the administrator's for the rest.
+ * <p>A name has 1 to 255 bytes of UTF-8, and no control character. A new one has no U+FFFD, and no white space at its
+ * ends. A name is no access boundary: a client needs the usual roles for {@link #propose} and {@link #query}, the
+ * reader's for {@link #idOf}, and the administrator's for the rest.
  *
  * <p>Thread safe, and no method blocks. Arrays are copied before a call returns, and files are on the caller's side.
  * Every failure completes the future with a {@link FlotillaException}. A name without a group gives {@link
@@ -80,7 +81,8 @@ public interface NamedGroups {
     CompletableFuture<SnapshotInfo> export(String name, Path file, Duration timeout);
 
     /**
-     * Gives a free name a group with the state of a file, and returns its id once it has all its copies. If a restore of this file has made the name's present group, it returns that id, and keeps the later writes.
+     * Gives a free name a group with the state of a file, and returns its id once it has all its copies. If a restore
+     * of this file has made the name's present group, it returns that id, and keeps the later writes.
      *
      * @param file an export of any group, or a group's file in a backup
      * @return fails with {@link FlotillaException.InvalidRequest} if the name has another group, and with {@link
@@ -90,7 +92,8 @@ public interface NamedGroups {
 
     /**
      * Replaces the name's group by one with the state of a file, which discards all writes since the export. The old
-     * group serves until the new one has all its copies. Returns the new id. If a call with this file and {@code groupId} has made the name's present group, it returns that id, and keeps the later writes.
+     * group serves until the new one has all its copies. Returns the new id. If a call with this file and {@code
+     * groupId} has made the name's present group, it returns that id, and keeps the later writes.
      *
      * @param groupId the name's present group, so that a repeated call never replaces a later one
      * @param file an export of this name; otherwise the call fails with {@link FlotillaException.BadSnapshot}

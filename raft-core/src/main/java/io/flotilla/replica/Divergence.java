@@ -9,7 +9,8 @@ import io.flotilla.model.ReplicaKey;
  * answers no read, avoids leading, and is the last choice for a snapshot. It still votes and applies.
  *
  * <p>The mark is not damage, for which placement would replace the replica: during a fix, the minority may be the
- * corrected build. The log store keeps it until a check, a repair or the deletion of the replica clears it. Thread safe.
+ * corrected build. The log store keeps it until a check, a repair or the deletion of the replica clears it. Thread
+ * safe.
  */
 public final class Divergence {
     /** The log index of the last check. */

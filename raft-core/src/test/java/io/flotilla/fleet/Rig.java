@@ -94,7 +94,9 @@ public abstract class Rig implements AutoCloseable {
         return future.join();
     }
 
-    /** Bootstraps a group whose only member is on this host, and lists the peers that are not running only afterwards. */
+    /**
+     * Bootstraps a group whose only member is on this host, and lists the peers that are not running only afterwards.
+     */
     public void bootstrapAlone(String hostId, long groupId, Runnable start) {
         bootstrapAlone(hostId, groupId, stage.hosts().keySet(), start);
     }

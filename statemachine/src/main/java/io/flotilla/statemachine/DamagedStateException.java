@@ -6,7 +6,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reports that this replica's stored state is damaged, for example because a checksum does not match. Any state machine
- * may throw it, also as the cause of another exception. Do not throw it for a bad query or a full disk. Every reader of the status sees its message, so quote no data in it.
+ * may throw it, also as the cause of another exception. Do not throw it for a bad query or a full disk. Every reader of
+ * the status sees its message, so quote no data in it.
  *
  * <p>From a lookup, a state hash, {@code saveSnapshot} or a checkpoint, it fails that call and marks the replica as
  * damaged. From other calls, it has the effect of any exception. A damaged replica still votes and applies commands. It

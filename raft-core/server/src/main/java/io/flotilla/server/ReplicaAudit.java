@@ -33,7 +33,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Each group has a fixed moment in each interval of the wall clock, at which its leader checks it. So the checks are
  * spread evenly, and restarts and changes of leader do not postpone them. A difference is stored in the server's
- * directory, and is checked again until the replicas are equal. So is a group whose local replica is marked as differing, first soon after the start, because a restart may have corrected it.
+ * directory, and is checked again until the replicas are equal. So is a group whose local replica is marked as
+ * differing, first soon after the start, because a restart may have corrected it.
  */
 final class ReplicaAudit {
     static final String FILE = "differences.json";

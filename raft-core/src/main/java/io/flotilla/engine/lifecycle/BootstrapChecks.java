@@ -33,7 +33,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A group's only initial member has no other member that could notice a lost disk. So it asks every configured
  * peer, and is deleted if one has run any group with its id: had this store run that group, the replica would not be
- * empty. No peer is skipped while peers refuse this host as wiped, nor while this store is new: it may stand in for a disk that is not mounted.
+ * empty. No peer is skipped while peers refuse this host as wiped, nor while this store is new: it may stand in for a
+ * disk that is not mounted.
  *
  * <p>Safety argument. The check only delays or deletes a replica that is not active, and a query changes nothing on the
  * host that answers. A deleted replica was in term 1 with only its bootstrap entry, so it has neither voted nor

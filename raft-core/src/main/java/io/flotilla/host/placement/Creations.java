@@ -223,7 +223,9 @@ final class Creations {
         });
     }
 
-    /** Raises the version of a new group before it serves, because the cluster's may have risen since it was recorded. */
+    /**
+     * Raises the version of a new group before it serves, because the cluster's may have risen since it was recorded.
+     */
     static CompletableFuture<@Nullable Void> catchUpOnVersion(
             PlacementContext host, long groupId, Membership members, Duration timeout) {
         return host.groups()

@@ -23,9 +23,9 @@ public final class UnrenderedSetting {
     private UnrenderedSetting() {}
 
     /**
-     * Finds an empty value, <code>${</code>, <code>{{</code>, {@code <no value>}, typographic quotes, and a value that is wholly
-     * {@code $NAME}, {@code %NAME%} or <code>&#64;name&#64;</code>. The problem never quotes the
-     * value, which may be a secret.
+     * Finds an empty value, <code>${</code>, <code>{{</code>, {@code <no value>}, typographic quotes, and a value that
+     * is wholly {@code $NAME}, {@code %NAME%} or <code>&#64;name&#64;</code>. The problem never quotes the value, which
+     * may be a secret.
      */
     public static Optional<String> problem(String text) {
         if (text.isBlank()) {
