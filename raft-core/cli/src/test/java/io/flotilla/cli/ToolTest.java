@@ -108,11 +108,33 @@ class ToolTest {
             assertThat(run(3, "destroy-group", "acme")).contains("would be lost");
             assertThat(cluster.count(id)).isEqualTo(1);
 
-            run(0, "restore-group", "copy", file);
+            assertThat(run(0, "restore-group", "copy", file)).contains("has the restored group");
+            assertThat(run(0, "restore-group", "copy", file))
+                    .contains("already restored; later writes are kept", "--replace=");
             run(0, "restore-group", "acme", file, "--replace=" + id, "--force");
             assertThat(run(0, "groups")).contains("acme", "copy").doesNotContain(id + " acme");
             run(0, "destroy-group", "acme", "--force");
             assertThat(run(0, "names")).contains("copy").doesNotContain("acme");
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void printedNameCanBeTypedAgain() {
+        try (TestCluster cluster = new TestCluster(root, "orders").startReady("a")) {
+            environment.putAll(Map.of("FLOTILLA_DEPLOYMENT", "orders", "FLOTILLA_SEEDS", cluster.address("a")));
+            Map<String, String> printed =
+                    Map.of("acme\u200b", "acme\\xe2\\x80\\x8b", "a\\x41", "a\\\\x41", "Zo\u00eb", "Zo\\xc3\\xab");
+            printed.forEach((name, text) -> {
+                long id = NamedGroups.of(cluster.client()).create(name, TIMEOUT).join();
+                assertThat(run(0, "names", text)).contains(id + "  " + text);
+                assertThat(run(0, "groups")).contains(id + " " + text);
+                assertThat(run(0, "destroy-group", text, "--force")).contains(text + "\" no longer has group " + id);
+            });
+            assertThat(run(0, "create-group", "a\\b")).contains("a\\\\b");
+            assertThat(run(2, "create-group", "a\\xff")).contains("not UTF-8");
+            assertThat(run(2, "create-group", "a\\x20")).contains("white space");
+            assertThat(Bytes.escapeName(" a b ")).isEqualTo("\\x20a b\\x20");
         }
     }
 

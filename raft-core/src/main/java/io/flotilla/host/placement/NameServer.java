@@ -12,6 +12,7 @@ import io.flotilla.host.names.NameRules;
 import io.flotilla.host.names.NameServices;
 import io.flotilla.host.names.NameServices.Progress;
 import io.flotilla.host.names.NameServices.Stage;
+import io.flotilla.host.names.RestoredIds;
 import io.flotilla.host.placement.NameIndex.Entry;
 import io.flotilla.host.placement.NameIndex.Phase;
 import io.flotilla.placement.Placement;
@@ -150,6 +151,7 @@ record NameServer(NameRequests names, NameChanges changes, Creations creations) 
             View view = found.complete();
             Entry current = view.current();
             if (view.entries.isEmpty()) {
+                NameRules.requireUsable(group.name());
                 return view.ofGroup != GroupState.ABSENT
                         ? CompletableFuture.completedFuture(0L)
                         : created(creations.attempt(group.groupId(), group.name()));
@@ -210,8 +212,11 @@ record NameServer(NameRequests names, NameChanges changes, Creations creations) 
                     Entry current = view.current();
                     Entry restoring = view.restoring();
                     long currentId = current == null ? 0 : current.groupId();
-                    if (currentId == groupId) {
-                        return stage(Stage.DONE, groupId);
+                    if (currentId == groupId
+                            || (current != null
+                                    && current.phase() == Phase.CURRENT
+                                    && RestoredIds.isMadeBy(currentId, call))) {
+                        return stage(Stage.DONE, currentId);
                     } else if (view.ofGroup != GroupState.ABSENT
                             && (restoring == null || restoring.groupId() != groupId)) {
                         return stage(
@@ -231,9 +236,12 @@ record NameServer(NameRequests names, NameChanges changes, Creations creations) 
                         return afterChange(view, "the name's group is being destroyed");
                     } else if (currentId != call.expectedId()) {
                         throw new FlotillaException.InvalidRequest(describeMismatch(call, currentId));
+                    } else if (currentId == 0) {
+                        NameRules.requireUsable(call.group().name());
                     }
-                    return CompletableFuture.completedFuture(
-                            new Progress(Stage.UPLOAD, groupId, creations.chooseStart(groupId)));
+                    return creations
+                            .chooseStart(groupId, names.timeout())
+                            .thenApply(start -> new Progress(Stage.UPLOAD, groupId, start));
                 });
     }
 
@@ -243,7 +251,7 @@ record NameServer(NameRequests names, NameChanges changes, Creations creations) 
             return name + "group " + currentId + "; replace that group, or restore under a free name";
         }
         return name + (currentId == 0 ? "no group" : "group " + currentId) + ", not group " + call.expectedId()
-                + "; an earlier call may have replaced it, so check its state before you replace or restore it again";
+                + "; another call has changed the name, so check its state before you replace or restore it again";
     }
 
     private static CompletableFuture<Progress> stage(Stage stage, long groupId) {

@@ -8,13 +8,16 @@ import io.flotilla.FlotillaException;
 import io.flotilla.GroupState;
 import io.flotilla.NamedGroups;
 import io.flotilla.Outcome;
+import io.flotilla.Routing;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.host.names.NameServices;
 import io.flotilla.placement.Placement;
 import io.flotilla.sim.ClientProcess;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.testkit.FileCounter;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -65,10 +68,44 @@ class NamedRestoresTest {
         assertThat(hosts.hostsOf(newId)).hasSize(3);
         hosts.await(tenants.propose("acme", word("c"), TIMEOUT));
 
-        assertRefused(tenants.replace("acme", oldId, file, TIMEOUT), FlotillaException.InvalidRequest.class);
+        assertThat(hosts.await(tenants.replace("acme", oldId, file, TIMEOUT))).isEqualTo(newId);
         assertRefused(tenants.restore("acme", file, TIMEOUT), FlotillaException.InvalidRequest.class);
         assertThat(hosts.words("acme")).containsExactly("a", "c");
         hosts.until(() -> hosts.storedGroups().equals(List.of(newId)));
+    }
+
+    @Test
+    void callIsARepetitionOnlyWhileTheNameHasItsGroup() {
+        start(3, 3);
+        Path later = directory.resolve("later");
+        hosts.await(tenants.export("acme", later, TIMEOUT));
+        long copy = hosts.await(tenants.restore("copy", file, TIMEOUT));
+        hosts.await(tenants.propose("copy", word("c"), TIMEOUT));
+
+        assertThat(hosts.await(NamedGroups.of(hosts.host(2)).restore("copy", file, TIMEOUT)))
+                .isEqualTo(copy);
+        assertThat(hosts.words("copy")).containsExactly("a", "c");
+        assertRefused(tenants.restore("copy", later, TIMEOUT), FlotillaException.InvalidRequest.class);
+        hosts.await(tenants.destroy("copy", TIMEOUT));
+        assertThat(hosts.await(tenants.restore("copy", file, TIMEOUT))).isNotEqualTo(copy);
+
+        long first = hosts.await(tenants.replace("acme", oldId, file, TIMEOUT));
+        hosts.await(tenants.propose("acme", word("c"), TIMEOUT));
+        assertRefused(tenants.replace("acme", oldId, later, TIMEOUT), FlotillaException.InvalidRequest.class);
+        assertThat(hosts.await(tenants.replace("acme", first, file, TIMEOUT))).isNotEqualTo(first);
+        assertThat(hosts.words("acme")).containsExactly("a");
+        assertRefused(tenants.replace("acme", oldId, file, TIMEOUT), FlotillaException.InvalidRequest.class);
+    }
+
+    @Test
+    void racingRestoresOfOneFileGetOneGroup() {
+        start(3, 3);
+        List<CompletableFuture<Long>> calls = hosts.stage.hosts().values().stream()
+                .map(host -> NamedGroups.of(host).restore("copy", file, TIMEOUT))
+                .toList();
+
+        assertThat(calls.stream().map(hosts::await).distinct().toList())
+                .containsExactly(hosts.await(tenants.idOf("copy", TIMEOUT)));
     }
 
     @Test
@@ -113,6 +150,29 @@ class NamedRestoresTest {
         assertThat(Tenant.State.ofExport(directory.resolve("copy")).words())
                 .hasSize(5)
                 .isEqualTo(Tenant.State.ofExport(file).words());
+    }
+
+    @Test
+    void oddNameGetsNoFirstGroupButKeepsItsOwn() {
+        start(3, 3);
+        for (String odd : List.of("acme ", "\u00a0acme", "M\ufffdller")) {
+            assertRefused(tenants.create(odd, TIMEOUT), FlotillaException.InvalidRequest.class);
+            assertRefused(tenants.restore(odd, file, TIMEOUT), FlotillaException.InvalidRequest.class);
+        }
+        // Records the name as a host would report it from release 0.13.
+        NamedGroups.Entry old = new NamedGroups.Entry("old ", NameServices.FIRST_ID + 7);
+        hosts.await(hosts.host(1).groups().create(old.groupId(), TIMEOUT));
+        byte[] entry = NameServices.ENTRY.repeated().encoder().apply(List.of(old));
+        byte[] addNames = ByteBuffer.allocate(9 + entry.length)
+                .put((byte) -7)
+                .putLong(0)
+                .put(entry)
+                .array();
+        hosts.await(hosts.host(1).propose(Placement.METADATA_GROUP, addNames, TIMEOUT, Routing.FORWARD));
+
+        assertThat(hosts.create("old ", "a")).isEqualTo(old.groupId());
+        assertThat(hosts.words("old ")).containsExactly("a");
+        hosts.await(tenants.destroy("old ", TIMEOUT));
     }
 
     @Test

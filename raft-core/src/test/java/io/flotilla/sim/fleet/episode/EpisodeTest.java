@@ -70,6 +70,21 @@ class EpisodeTest {
     }
 
     @Test
+    void newGroupStartsAtTheRequiredVersion(@TempDir Path directory) {
+        forEachSeed(seed -> NewGroupVersions.run(seed, directory));
+    }
+
+    @Test
+    void ordinaryWorkRaisesNoAlarm() {
+        forEachSeed(4 * SEEDS, OrdinaryWork::run);
+    }
+
+    @Test
+    void newStoreFoundsNoGroupAloneWhilePeersAreDown() {
+        forEachSeed(4 * SEEDS, LoneFounder::run);
+    }
+
+    @Test
     void growthKeepsAllCopies() {
         forEachSeed(Growth::run);
     }
