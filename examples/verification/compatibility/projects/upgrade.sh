@@ -48,6 +48,8 @@ configure() {
 
 # Arguments: the server, and the directory of its jars.
 start() {
+  sed -i '/^allow.rollback/d' "$1.conf"
+  [ "$2" = "$old" ] || echo 'allow.rollback = true' >>"$1.conf"
   "${jvm[@]}" "$(options "$2")" -cp "classes:$2/*" Upgrade "${mode:-serve}" "$1.conf" >>"$1.log" 2>&1 &
   pids[$1]=$!
 }

@@ -45,6 +45,19 @@ class SystemGroupsTest {
                 .containsExactly(List.of("h1"));
     }
 
+    @Test
+    void hostThatCannotReadTheLogOfAGroupGetsNoReplicaOfIt() {
+        ClusterView.Group packed = group(1, "h0");
+        ClusterView view = new ClusterView(
+                new TreeMap<>(Map.of("h0", ClusterView.Host.UP, "h1", ClusterView.Host.UP, "h2", ClusterView.Host.UP)),
+                List.of(new ClusterView.Group(1, "h0", 2, 1, 2, packed.replicas(), List.of("h2")), group(2, "h1")));
+
+        assertThat(Planner.plan(config("---", 3), view))
+                .filteredOn(move -> move.to().contains("h2"))
+                .extracting(Move::groupId)
+                .containsExactly(2L);
+    }
+
     private static ClusterView.Group group(long id, String leader) {
         return new ClusterView.Group(
                 id,
