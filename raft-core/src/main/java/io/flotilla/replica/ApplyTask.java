@@ -262,7 +262,8 @@ public final class ApplyTask implements ReplicaMachine.Results {
         }
         int slot = (int) (index - batch.firstIndex());
         Proposal proposal = batch.proposal(slot);
-        if (proposal.run() instanceof Run joined) {
+        Run joined = proposal.run();
+        if (joined != null) {
             if (answer == null && !proposal.isDone()) {
                 int position = batch.positionInRun(slot);
                 answer = new RunAnswer(
@@ -335,7 +336,8 @@ public final class ApplyTask implements ReplicaMachine.Results {
             answerRun();
             int slot = (int) (index - batch.firstIndex());
             Proposal whole = batch.proposal(slot);
-            Proposal proposal = whole.run() instanceof Run joined ? joined.claim(batch.positionInRun(slot)) : whole;
+            Run joined = whole.run();
+            Proposal proposal = joined != null ? joined.claim(batch.positionInRun(slot)) : whole;
             if (proposal != null) {
                 deferCompletion(
                         cause == null ? () -> proposal.answer(first) : () -> proposal.completeExceptionally(cause));

@@ -85,7 +85,8 @@ final class NextBlock {
     }
 
     private static boolean hasOwnBlock(Proposal proposal) {
-        return proposal.run() instanceof Run run && run.commands().length() >= OWN_BLOCK_BYTES;
+        Run run = proposal.run();
+        return run != null && run.commands().length() >= OWN_BLOCK_BYTES;
     }
 
     /** Takes only a large command. */
@@ -110,15 +111,17 @@ final class NextBlock {
         if (count == taken.size() && !(packs && count > 1)) {
             return buildPlain(firstIndex, term, groupUid);
         }
-        if (packs && timeMs < 0 && taken.size() == 1 && taken.getFirst().run() instanceof Run run) {
-            EntryBlock adopted = PackedBlocks.tryAdopt(run.commands(), firstIndex, term, groupUid);
+        Run only = taken.size() == 1 ? taken.getFirst().run() : null;
+        if (only != null && packs && timeMs < 0) {
+            EntryBlock adopted = PackedBlocks.tryAdopt(only.commands(), firstIndex, term, groupUid);
             if (adopted != null) {
                 return adopted;
             }
         }
         PackedBlocks.Writer writer = PackedBlocks.Writer.of(count, payloadBytes, packs, timeMs);
         for (int i = 0; i < taken.size(); i++) {
-            if (taken.get(i).run() instanceof Run run) {
+            Run run = taken.get(i).run();
+            if (run != null) {
                 writer.add(run.commands());
             } else {
                 writer.add(taken.get(i).payload());

@@ -3,6 +3,7 @@ package io.flotilla.transport;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.epoll.EpollChannelOption;
@@ -21,8 +22,8 @@ record SocketOptions(ByteBufAllocator allocator, int connectTimeoutMs, int userT
      *     packets goes unnoticed for about 15 minutes, because light traffic fits in the socket buffer
      */
     static SocketOptions of(int connectTimeoutMs, int userTimeoutMs) {
-        // The pooled allocator frees a chunk whenever a burst has left it, and zeroes another for the next.
-        return new SocketOptions(ByteBufAllocator.DEFAULT, connectTimeoutMs, userTimeoutMs);
+        // Netty's adaptive allocator frees fewer chunks, but holds up to four times the memory.
+        return new SocketOptions(PooledByteBufAllocator.DEFAULT, connectTimeoutMs, userTimeoutMs);
     }
 
     static SocketOptions of(TransportLimits limits, boolean withUserTimeout) {

@@ -42,9 +42,12 @@ record ForwardedRuns(RequestTable table, CallbackExecutor userCode) {
                 userCode.deliver(attempt, task);
             };
             run.onResults(position, ok.results(), deliver, userCode::tryRunBeside);
-        } else if (run.takePart(position) instanceof SessionAttempt part) {
-            entry = new Entry(part, fromHost, null);
-            table.add(FORWARDED, response.requestId(), entry);
+        } else {
+            SessionAttempt part = run.takePart(position);
+            if (part != null) {
+                entry = new Entry(part, fromHost, null);
+                table.add(FORWARDED, response.requestId(), entry);
+            }
         }
         removeIfDone(runId, attempt);
         return entry;

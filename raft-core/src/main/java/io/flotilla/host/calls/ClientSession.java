@@ -66,12 +66,12 @@ final class ClientSession implements Session {
     /** The command that was offered last, if later calls may be able to join it. */
     private @Nullable Command joinable;
 
-    /** What the next run will probably need; see {@link RunCommands#length}. */
-    private int runLength;
-
     private final CommandOrder order;
     /** When the pool last used this session for a command. A race only leaves a slightly older time. */
     private long usedNs;
+
+    /** The {@link RunCommands#length} of the last run, which the next will probably need too. */
+    private volatile int runLength;
 
     private volatile boolean closed;
     /** The average time that commands from the queue have taken after their turn. A race only loses a sample. */
@@ -382,13 +382,12 @@ final class ClientSession implements Session {
     private class Command extends SessionProposal implements JoinedCalls.Head {
         private final boolean prepared;
 
-        // These three are guarded by the session's lock.
+        // These two are guarded by the session's lock.
         /** The call, if others may join it. */
         @Nullable
         ManagedProposal call;
 
         private @Nullable SessionAttempt firstAttempt;
-        private @Nullable JoinedCalls run;
 
         /** A prepared command may have been proposed before, here or elsewhere. */
         Command(byte[] entry, boolean prepared) {
@@ -427,12 +426,17 @@ final class ClientSession implements Session {
                 if (attempt.isSealed() || sequence() + attempt.count() != next || !first.canBeJoinedBy(later)) {
                     return false;
                 }
+                JoinedCalls run = (JoinedCalls) attempt.run();
                 if (run == null) {
-                    RunCommands commands = RunCommands.startingWith(attempt.payload(), runLength);
-                    run = new JoinedCalls(attempt, commands, this, first);
+                    run = new JoinedCalls(attempt, RunCommands.startingWith(attempt.payload(), runLength), this, first);
                 }
                 return run.tryAdd(later, payload);
             }
+        }
+
+        @Override
+        public final void onSealed(int length) {
+            runLength = length;
         }
 
         @Override
@@ -452,7 +456,7 @@ final class ClientSession implements Session {
                 if (resume == null || !isLast) {
                     return resume;
                 }
-                Runnable serve = endRun();
+                Runnable serve = putState(sequence(), DONE);
                 return serve == null
                         ? resume
                         : () -> {
@@ -460,11 +464,6 @@ final class ClientSession implements Session {
                             serve.run();
                         };
             }
-        }
-
-        private @Nullable Runnable endRun() {
-            runLength = Objects.requireNonNull(run).commands().length();
-            return putState(sequence(), DONE);
         }
 
         /** See {@link CommandOrder#tryAdvance}. */
@@ -483,7 +482,7 @@ final class ClientSession implements Session {
             }
             synchronized (lock) {
                 // A queue is served when the first of these commands ends.
-                endRun();
+                putState(sequence(), DONE);
                 byte state = splitOrder(commands, attempts) ? IN_FLIGHT : DONE;
                 commands.forEach(command -> putState(command.sequence(), state));
                 advanceWindow();

@@ -9,6 +9,7 @@ import io.flotilla.request.Run;
 import io.flotilla.request.SessionAttempt;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executor;
@@ -28,6 +29,9 @@ final class JoinedCalls extends Run {
     /** The run's first command, which holds the session's window and the place in the order for all. */
     interface Head {
         ClientSession session();
+
+        /** Called when the run has its final {@link RunCommands#length}. Takes no lock. */
+        void onSealed(int length);
 
         /** The timeout of the first attempt of a call with this timeout. */
         long attemptTimeoutNs(long timeoutNs);
@@ -59,6 +63,8 @@ final class JoinedCalls extends Run {
     private volatile int accepted;
     /** How many of those some thread has completed, or is completing. */
     private final AtomicInteger completed = new AtomicInteger();
+    /** For the calls before this position, {@link #takeLate} has returned tasks. Guarded by this. */
+    private int helped;
 
     JoinedCalls(SessionAttempt attempt, RunCommands commands, Head head, ManagedProposal first) {
         super(attempt, commands);
@@ -83,9 +89,12 @@ final class JoinedCalls extends Run {
 
     @Override
     protected void onSealed() {
-        long timeoutNs = head.attemptTimeoutNs(latestNs - startNs);
+        commands().trim();
+        head.onSealed(commands().length());
+        long lastJoinedNs = calls.getLast().sentNs(); // the attempt's time starts just after this
+        long timeoutNs = head.attemptTimeoutNs(latestNs - lastJoinedNs);
         attempt.setTimeoutNs(timeoutNs);
-        attemptEndsNs = startNs + timeoutNs - SAME_DEADLINE_NS;
+        attemptEndsNs = lastJoinedNs + timeoutNs - SAME_DEADLINE_NS;
         results = Arrays.asList(new @Nullable ProposalResult[count()]);
         kind.runs().watch(this, earliestNs);
     }
@@ -158,26 +167,37 @@ final class JoinedCalls extends Run {
         return attempt.isDone() && completed.get() == accepted;
     }
 
-    /** Returns a task that ends one call whose deadline has passed; null if there is none, or the attempt ends it. */
-    synchronized @Nullable Runnable takeLate(long nowNs) {
-        for (int i = completed.get(); i < count(); i++) {
+    /** Returns a task for each call whose deadline has passed, unless the attempt ends it. */
+    synchronized List<Runnable> takeLate(long nowNs) {
+        List<Runnable> tasks = new ArrayList<>(0);
+        for (int i = firstWatched(); i < count(); i++) {
             long deadlineNs = calls.get(i).deadlineNs();
             if (deadlineNs - nowNs <= 0 && i < accepted) {
-                return this::completeNext; // an earlier call's callback blocks
-            }
-            SessionAttempt part = deadlineNs - nowNs <= 0 && deadlineNs - attemptEndsNs < 0 ? claim(i) : null;
-            if (part != null) {
-                Outcome outcome = hasDeparted() ? Outcome.UNKNOWN : Outcome.NOT_APPLIED;
-                return () -> part.completeExceptionally(timeoutError(outcome));
+                // An earlier call's callback blocks, so the calls up to this one get other threads.
+                tasks.addAll(Collections.nCopies(Math.max(0, i + 1 - firstWatched()), (Runnable) () -> {
+                    completeNext();
+                    onDone();
+                }));
+                helped = i + 1;
+            } else if (deadlineNs - nowNs <= 0 && deadlineNs - attemptEndsNs < 0) {
+                SessionAttempt part = claim(i);
+                if (part != null) {
+                    Outcome outcome = hasDeparted() ? Outcome.UNKNOWN : Outcome.NOT_APPLIED;
+                    tasks.add(() -> part.completeExceptionally(timeoutError(outcome)));
+                }
             }
         }
-        return null;
+        return tasks;
     }
 
-    /** When {@link #takeLate}, which has just returned null, must run again. */
+    private int firstWatched() {
+        return Math.max(completed.get(), helped);
+    }
+
+    /** When {@link #takeLate}, which has just run, must run again. */
     synchronized long nextDueNs(long nowNs) {
         long nextNs = latestNs;
-        for (int i = completed.get(); i < count(); i++) {
+        for (int i = firstWatched(); i < count(); i++) {
             if (i < accepted || isUnclaimed(i)) {
                 nextNs += Math.min(0, calls.get(i).deadlineNs() - nextNs);
             }

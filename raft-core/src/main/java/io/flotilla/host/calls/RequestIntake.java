@@ -183,6 +183,11 @@ public final class RequestIntake implements RequestPort {
     }
 
     @Override
+    public void runCallback(Runnable task) {
+        engine.threads().runCallback(task);
+    }
+
+    @Override
     public MessageLimits limits() {
         return engine.messageLimits();
     }

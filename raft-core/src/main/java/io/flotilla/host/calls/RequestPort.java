@@ -27,6 +27,9 @@ public interface RequestPort {
     /** Calls {@code then} after {@code delayNs}. On overload or after a close, calls it with an error instead. */
     void delay(long groupId, long delayNs, CallerFuture.Observer<@Nullable Void> then);
 
+    /** Runs a task that completes a future, on a thread for such tasks, or else on this one. */
+    void runCallback(Runnable task);
+
     /** Why a request with this timeout would be refused now; null if it would not. */
     @Nullable
     FlotillaException refusal(long timeoutNs);

@@ -1,7 +1,9 @@
 package io.flotilla.host.calls;
 
 import io.flotilla.FlotillaException;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.List;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -53,14 +55,13 @@ final class RunDeadlines {
             return;
         }
         long nowNs = requests.nowNs();
+        List<Runnable> late = new ArrayList<>();
         for (JoinedCalls run = takeDue(nowNs); run != null; run = takeDue(nowNs)) {
-            Runnable late = run.takeLate(nowNs);
-            watch(run, late != null ? nowNs : run.nextDueNs(nowNs)); // first, because a callback may never return
-            if (late != null) {
-                late.run();
-            }
+            late.addAll(run.takeLate(nowNs));
+            watch(run, run.nextDueNs(nowNs));
         }
-        armAlarm();
+        armAlarm(); // first, because a callback may run on this thread, and never return
+        late.forEach(requests::runCallback);
     }
 
     private synchronized @Nullable JoinedCalls takeDue(long nowNs) {

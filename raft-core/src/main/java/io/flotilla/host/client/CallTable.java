@@ -126,7 +126,8 @@ final class CallTable {
     }
 
     void fail(RemoteCall call, FlotillaException cause) {
-        if (call.request.run() instanceof Run run) {
+        Run run = call.request.run();
+        if (run != null) {
             List<SessionAttempt> parts = run.takeParts();
             tryRemove(call);
             parts.forEach(SessionAttempt::releasePermit);

@@ -167,6 +167,11 @@ final class ClientIntake implements RequestPort {
     }
 
     @Override
+    public void runCallback(Runnable task) {
+        router.calls.runCallback(task);
+    }
+
+    @Override
     public MessageLimits limits() {
         return limits;
     }

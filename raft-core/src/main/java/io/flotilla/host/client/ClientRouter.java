@@ -149,7 +149,10 @@ final class ClientRouter implements ServerConnection.Events {
         if (response instanceof HostResponse.RunOk ok) {
             calls.succeed(call, run, ok);
             routes.onAnswered(Objects.requireNonNull(call.route), null);
-        } else if (calls.takePart(call, run, RunCodec.position(response.requestId())) instanceof RemoteCall part) {
+            return;
+        }
+        RemoteCall part = calls.takePart(call, run, RunCodec.position(response.requestId()));
+        if (part != null) {
             onResponse(connection, part, response);
         }
     }

@@ -87,16 +87,16 @@ final class RemoteCall {
 
     /** The bytes that the call counts against the window of its connection. */
     long weight() {
-        return request.run() instanceof Run run
+        Run run = request.run();
+        return run != null
                 ? ClientProtocol.weight(run.commands())
                 : (long) payload().length + ClientProtocol.REQUEST_OVERHEAD_BYTES;
     }
 
     /** More than the bytes that the call adds to a frame. */
     long frameBytes() {
-        return request.run() instanceof Run run
-                ? run.commands().length() + (long) ClientProtocol.REQUEST_OVERHEAD_BYTES
-                : weight();
+        Run run = request.run();
+        return run != null ? run.commands().length() + (long) ClientProtocol.REQUEST_OVERHEAD_BYTES : weight();
     }
 
     /** Returns the call for a part of this run, which has come as far as the run. */
@@ -128,7 +128,8 @@ final class RemoteCall {
     /** Returns the whole request, which then counts as sent. */
     HostRequest takeMessage(long nowNs) {
         sent = true;
-        if (request.run() instanceof Run run) {
+        Run run = request.run();
+        if (run != null) {
             return new HostRequest.ProposeRun(requestId, groupId, routing(), timeoutMs(nowNs), run.commands(), false);
         } else if (request instanceof Proposal proposal) {
             return new HostRequest.Propose(requestId, groupId, routing(), timeoutMs(nowNs), payload(), proposal.kind());

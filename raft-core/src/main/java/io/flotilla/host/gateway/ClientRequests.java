@@ -248,7 +248,8 @@ final class ClientRequests {
         }
         List<SessionAttempt> parts = run.takeParts();
         for (int i = 0; i < parts.size(); i++) {
-            if (refusals.get(i) instanceof FlotillaException refusal) {
+            FlotillaException refusal = refusals.get(i);
+            if (refusal != null) {
                 parts.get(i).refuseAlone(refusal);
             } else if (isMisdirected(request)) {
                 parts.get(i).reject(new FlotillaException.NoLeader(groupId));

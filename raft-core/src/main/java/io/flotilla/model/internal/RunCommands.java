@@ -103,6 +103,13 @@ public final class RunCommands {
         count++;
     }
 
+    /** Frees the array's unused space if that is over half, because the memory limits count only the commands. */
+    public void trim() {
+        if (bytes.length > 2 * end) {
+            bytes = Arrays.copyOf(bytes, end);
+        }
+    }
+
     public int count() {
         return count;
     }

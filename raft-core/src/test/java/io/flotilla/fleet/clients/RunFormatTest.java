@@ -81,9 +81,10 @@ class RunFormatTest {
         fleet.start(4);
         fleet.stage.runFor(20_000);
         assertThat(fleet.host(4).info().groups()).isEmpty();
+        assertThat(fleet.failure(adding)).hasMessageContaining("h4 cannot join group 1");
 
         allowRollback(4, false);
-        assertThat(fleet.await(adding).voters()).containsValue("h4");
+        fleet.until(() -> fleet.host(1).info(1).membership().voters().containsValue("h4"));
     }
 
     @Test

@@ -10,6 +10,8 @@ import io.flotilla.GroupCaller;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.fleet.Fleet;
+import io.flotilla.model.internal.RunCommands;
+import io.flotilla.model.internal.SessionEntry;
 import io.flotilla.sim.ClientProcess;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -137,6 +139,18 @@ class RunTest {
             assertThat(fleet.host(host).info().underWay())
                     .doesNotContainKeys("proposal_bytes", "memory_lent_bytes", "forwarded_requests", "client_bytes");
         }
+    }
+
+    @Test
+    void shortRunKeepsNoArrayOfTheSizeOfALongOne() {
+        RunCommands run = RunCommands.startingWith(new byte[SessionEntry.HEADER_LENGTH + 4], 60_000);
+        run.add(new byte[4]);
+        List<byte[]> entries = run.entries(0, 2);
+
+        run.trim();
+
+        assertThat(run.bytes().length).isLessThan(100);
+        assertThat(run.entries(0, 2)).containsExactlyElementsOf(entries);
     }
 
     private void check(ClientAccess.Request request) {
