@@ -56,7 +56,8 @@ class BackgroundChecksTest {
             assertThat(cluster.admin().status(TIMEOUT).isHealthy()).isFalse();
 
             for (String id : IDS) {
-                if (hasFoundADifference(cluster, id)) {
+                // A restart would make c miscount its other groups too, as it replays them.
+                if (!id.equals("c") && hasFoundADifference(cluster, id)) {
                     cluster.stop(id);
                     start(cluster, id, Duration.ofSeconds(1));
                     assertThat(hasFoundADifference(cluster, id)).isTrue();

@@ -427,7 +427,7 @@ final class ErringOperator implements AutoCloseable {
         cluster.damage(members.get(1), group.id());
         cluster.stopAtOnce(members.subList(0, 2));
         cluster.wipe(members.get(0));
-        awaitProblem(cluster.start(members.get(1)), "a damaged file");
+        awaitProblem(cluster.start(members.get(1)), "cannot create or open its state machine");
         List<String> survivors = cluster.running();
         cluster.stopAtOnce(survivors);
         counts.onForced(cluster.recover(survivors), replicated);

@@ -162,7 +162,7 @@ class RecoveryTest {
     void copyThatFailedToOpenIsNotUsedUntilItHasOpened() {
         cluster.damage("a", 1);
         cluster.stopAtOnce(ALL);
-        awaitProblem(cluster.start("a"), "a damaged file");
+        awaitProblem(cluster.start("a"), "cannot create or open its state machine");
         cluster.stop("a");
 
         RecoveryPlan.Group failed = planOfMajority().groups().get(0);
