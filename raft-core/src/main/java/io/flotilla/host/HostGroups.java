@@ -155,15 +155,12 @@ public final class HostGroups implements Groups {
 
     @Override
     public CompletableFuture<SortedMap<Long, GroupState>> list(Duration timeout) {
-        return Futures.map(listAll(timeout), all -> {
-            all.values().removeIf(state -> state == GroupState.DESTROYED);
-            return all;
-        });
+        return catchIntoFuture(() -> requireRegistry().list(false, timeout));
     }
 
     /** As {@link #list}, including the destroyed groups, whose ids cannot be used again. */
     public CompletableFuture<SortedMap<Long, GroupState>> listAll(Duration timeout) {
-        return catchIntoFuture(() -> requireRegistry().list(timeout));
+        return catchIntoFuture(() -> requireRegistry().list(true, timeout));
     }
 
     private GroupRegistry requireRegistry() {

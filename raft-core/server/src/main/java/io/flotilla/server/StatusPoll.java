@@ -208,7 +208,7 @@ record StatusPoll(ServerParts server, LocalReport local) {
 
     /** Completes with null if the metadata group has no quorum. */
     private CompletableFuture<@Nullable SortedMap<Long, GroupState>> list() {
-        return server.host().hooks().listAll(ASK).handle((groups, noQuorum) -> groups);
+        return server.host().groups().list(ASK).handle((groups, noQuorum) -> groups);
     }
 
     private ClusterView observe() {
@@ -220,13 +220,8 @@ record StatusPoll(ServerParts server, LocalReport local) {
         SortedMap<Long, ClusterView.Group> groups = new TreeMap<>();
         view.groups().forEach(group -> groups.put(group.groupId(), group));
         if (registry != null) {
-            registry.forEach((id, state) -> {
-                if (state == GroupState.DESTROYED) {
-                    groups.remove(id);
-                } else {
-                    groups.computeIfAbsent(id, StatusPoll::unreported);
-                }
-            });
+            destroyedAmong(groups.keySet().stream().filter(id -> !registry.containsKey(id))).forEach(groups::remove);
+            registry.keySet().forEach(id -> groups.computeIfAbsent(id, StatusPoll::unreported));
         }
         if (server.identity().record().joined()) {
             groups.computeIfAbsent(Placement.METADATA_GROUP, StatusPoll::unreported);
@@ -236,6 +231,16 @@ record StatusPoll(ServerParts server, LocalReport local) {
                 .toList();
         groups.keySet().removeIf(id -> ReservedGroups.contains(id) || changed.contains(id));
         return new Found(view, List.copyOf(groups.values()), system, registry);
+    }
+
+    /** A destroyed group can still have replicas. One whose state cannot be read counts as existing. */
+    private List<Long> destroyedAmong(Stream<Long> ids) {
+        Map<Long, CompletableFuture<Boolean>> asked = new TreeMap<>();
+        ids.filter(id -> id != Placement.METADATA_GROUP)
+                .forEach(id -> asked.put(
+                        id, server.host().groups().state(id, ASK).handle((state, _) -> state == GroupState.DESTROYED)));
+        asked.values().removeIf(destroyed -> !Await.get(destroyed));
+        return List.copyOf(asked.keySet());
     }
 
     private static ClusterView.Group unreported(long id) {

@@ -1,4 +1,5 @@
 package io.flotilla.engine.identity;
+import io.flotilla.model.SortedLongMap;
 
 import io.flotilla.codec.StoredRecord.RemovedRecord;
 import java.util.ArrayList;
@@ -9,7 +10,7 @@ import org.agrona.collections.Long2LongHashMap;
 
 /** The tombstones of destroyed groups that had a replica on this host. Thread safe. */
 public final class DestroyedGroups {
-    private final Long2LongHashMap uids = new Long2LongHashMap(0);
+    private final SortedLongMap uids = new SortedLongMap();
     private final List<Long> unreported = new ArrayList<>();
 
     private LongConsumer listener = groupId -> {};
@@ -24,7 +25,7 @@ public final class DestroyedGroups {
     }
 
     public synchronized void add(long groupId, long groupUid) {
-        if (uids.put(groupId, groupUid) == 0) {
+        boolean isNew = !contains(groupId); uids.put(groupId, groupUid); if (isNew) {
             unreported.add(groupId);
             listener.accept(groupId);
         }

@@ -12,8 +12,8 @@ public interface GroupRegistry {
 
     CompletableFuture<GroupState> state(long groupId, Duration timeout);
 
-    /** Includes destroyed groups. The caller owns the map. */
-    CompletableFuture<SortedMap<Long, GroupState>> list(Duration timeout);
+    /** The caller owns the map. */
+    CompletableFuture<SortedMap<Long, GroupState>> list(boolean withDestroyed, Duration timeout);
 
     /** Destroys a group, and records that if the registry is on. */
     CompletableFuture<@Nullable Void> destroy(long groupId, Duration timeout);

@@ -50,8 +50,7 @@ record HostRegistration(PlacementContext host, HostPlacement placement, Registry
     private Page page(long firstGroup) {
         return new Page(
                 host.network().identity().storeIncarnation(),
-                host.catalog().groupUids().subMap(firstGroup, Placement.METADATA_GROUP).entrySet().stream()
-                        .limit(RegistryRecord.PAGE)
+                host.catalog().groupUids(firstGroup, RegistryRecord.PAGE).headMap(Placement.METADATA_GROUP).entrySet().stream()
                         .map(group -> new RegistryRecord(
                                 group.getKey(),
                                 group.getValue(),

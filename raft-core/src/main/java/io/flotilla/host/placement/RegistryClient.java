@@ -86,22 +86,23 @@ record RegistryClient(PlacementContext host, Placement placement, RegistryReques
     }
 
     @Override
-    public CompletableFuture<SortedMap<Long, GroupState>> list(Duration timeout) {
+    public CompletableFuture<SortedMap<Long, GroupState>> list(boolean withDestroyed, Duration timeout) {
         Deadline deadline = new Deadline(host.requests(), timeout);
         return retry(
                 deadline,
                 "listing the groups",
                 Outcome.NOT_APPLIED,
-                () -> listFrom(Long.MIN_VALUE, new TreeMap<>(), deadline));
+                () -> listFrom(Long.MIN_VALUE, withDestroyed, new TreeMap<>(), deadline));
     }
 
     private CompletableFuture<SortedMap<Long, GroupState>> listFrom(
-            long firstGroup, SortedMap<Long, GroupState> found, Deadline deadline) {
-        return registry.page(firstGroup, RegistryRecord.PAGE, deadline.step()).thenCompose(page -> {
-            page.forEach(record -> found.put(record.groupId(), record.state()));
+            long firstGroup, boolean withDestroyed, SortedMap<Long, GroupState> found, Deadline deadline) {
+        int limit = withDestroyed ? RegistryRecord.PAGE : Integer.MAX_VALUE;
+        return registry.page(firstGroup, limit, deadline.step()).thenCompose(page -> {
+            page.stream().filter(record -> withDestroyed || record.state() != GroupState.DESTROYED).forEach(record -> found.put(record.groupId(), record.state()));
             return page.size() < RegistryRecord.PAGE
                     ? CompletableFuture.completedFuture(found)
-                    : listFrom(page.get(page.size() - 1).groupId() + 1, found, deadline);
+                    : listFrom(page.get(page.size() - 1).groupId() + 1, withDestroyed, found, deadline);
         });
     }
 

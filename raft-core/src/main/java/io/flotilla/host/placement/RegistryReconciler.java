@@ -161,7 +161,7 @@ final class RegistryReconciler {
         due.removeIf(id -> Objects.equals(stores.of(id), state.stores.get(id)));
         Set<Long> unrecorded = new TreeSet<>();
         for (ClusterView.Group group : view.groups()) {
-            if (config.manages(group.groupId()) && !state.groups.containsKey(group.groupId())) {
+            if (config.manages(group.groupId()) && !state.has(group.groupId())) {
                 unrecorded.add(group.groupId());
                 // A group that is missing only once was probably created after the registry was read.
                 if (unrecordedBefore.contains(group.groupId())) {
@@ -172,7 +172,7 @@ final class RegistryReconciler {
         unrecordedBefore = unrecorded;
         view.hosts().forEach((id, each) -> {
             if (each.stoppedGroups().stream()
-                    .anyMatch(group -> config.manages(group) && !state.groups.containsKey(group))) {
+                    .anyMatch(group -> config.manages(group) && !state.has(group))) {
                 due.add(id);
             }
         });
@@ -217,7 +217,7 @@ final class RegistryReconciler {
             work.add(recordIfDestroyed(record, hostsUp(view)));
         }
         for (RegistryRecord record :
-                batch(state.inState(GroupState.DESTROYED).filter(each -> running.contains(each.groupId())))) {
+                batch(view.groups().stream().map(group -> state.get(group.groupId())).filter(each -> each.state() == GroupState.DESTROYED))) {
             host.workers().announceDestroyed(record.groupId(), record.groupUid());
         }
         return Futures.allSettled(work);

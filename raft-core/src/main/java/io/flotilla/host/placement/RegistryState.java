@@ -1,4 +1,8 @@
 package io.flotilla.host.placement;
+import java.util.Comparator;
+import java.util.function.Predicate;
+import java.util.Iterator;
+import io.flotilla.model.SortedLongMap;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -62,7 +66,10 @@ final class RegistryState {
     static final byte END = -12;
 
     final NameIndex names = new NameIndex();
+    /** The groups that are not destroyed. */
     final TreeMap<Long, RegistryRecord> groups = new TreeMap<>();
+    /** The uids of the others. They are kept apart, so that routine work never visits them. */
+    private SortedLongMap destroyed = new SortedLongMap();
     /** The store incarnations of the registered hosts. */
     final TreeMap<String, Long> stores = new TreeMap<>();
 
@@ -131,12 +138,21 @@ final class RegistryState {
     private void put(RegistryRecord next) {
         long groupId = next.groupId();
         if (next.state() == GroupState.DESTROYED || (next.state() == GroupState.FAILED && names.get(groupId) != null)) {
-            groups.put(groupId, next.withState(GroupState.DESTROYED));
+            store(next.withState(GroupState.DESTROYED));
             creationTerms.remove(groupId);
             abortRestore(names.pendingFor(groupId));
             names.onDestroyed(groupId);
         } else {
-            groups.put(groupId, next);
+            store(next);
+        }
+    }
+
+    private void store(RegistryRecord record) {
+        if (record.state() == GroupState.DESTROYED) {
+            groups.remove(record.groupId());
+            destroyed.put(record.groupId(), record.groupUid());
+        } else {
+            groups.put(record.groupId(), record);
         }
     }
 
@@ -170,7 +186,7 @@ final class RegistryState {
                 restore.expectedId(),
                 restore.fingerprint(),
                 call.start().host());
-        if (!groups.containsKey(groupId) && isCreated(restore.expectedId()) && names.tryAdd(entry)) {
+        if (!has(groupId) && isCreated(restore.expectedId()) && names.tryAdd(entry)) {
             groups.put(groupId, new RegistryRecord(groupId, groupUid, GroupState.ACTIVE, null));
         }
         return entry.equals(names.get(groupId)) && get(groupId).groupUid() == groupUid;
@@ -230,35 +246,55 @@ final class RegistryState {
     }
 
     RegistryRecord get(long groupId) {
-        return groups.getOrDefault(groupId, RegistryRecord.absent(groupId));
+        return destroyed.containsKey(groupId)
+                ? tombstone(groupId, destroyed.get(groupId))
+                : groups.getOrDefault(groupId, RegistryRecord.absent(groupId));
     }
 
+    boolean has(long groupId) {
+        return groups.containsKey(groupId) || destroyed.containsKey(groupId);
+    }
+
+    private static RegistryRecord tombstone(long groupId, long groupUid) {
+        return new RegistryRecord(groupId, groupUid, GroupState.DESTROYED, null);
+    }
+
+    /** The first {@code limit} records from that group id on, with those of destroyed groups. */
+    List<RegistryRecord> records(long firstGroup, int limit) {
+        return Stream.concat(
+                        groups.tailMap(firstGroup).values().stream().limit(limit),
+                        destroyed.from(firstGroup).limit(limit).map(each -> tombstone(each.key(), each.value())))
+                .sorted(Comparator.comparingLong(RegistryRecord::groupId))
+                .limit(limit)
+                .toList();
+    }
+
+    /** @param state not {@code DESTROYED} */
     Stream<RegistryRecord> inState(GroupState state) {
         return groups.values().stream().filter(record -> record.state() == state);
     }
 
     /**
      * Encodes up to {@code limit} records from that group id on. Only the first includes its members, which can be
-     * large.
+     * large. A limit above {@link RegistryRecord#PAGE} asks for a page that may omit the destroyed groups.
      */
     byte[] page(long firstGroup, int limit) {
         List<RegistryRecord> page = new ArrayList<>();
-        for (RegistryRecord record : groups.tailMap(firstGroup).values()) {
-            if (page.size() >= Math.min(limit, RegistryRecord.PAGE)) {
-                break;
-            }
+        for (RegistryRecord record : limit > RegistryRecord.PAGE
+                ? groups.tailMap(firstGroup).values().stream().limit(RegistryRecord.PAGE).toList()
+                : records(firstGroup, Math.max(0, limit))) {
             page.add(visible(page.isEmpty() ? record : record.withState(record.state())));
         }
         return RegistryRecord.encode(page);
     }
 
     boolean isEmpty() {
-        return !open && groups.isEmpty() && stores.isEmpty() && !names.isUsed();
+        return !open && groups.isEmpty() && destroyed.isEmpty() && stores.isEmpty() && !names.isUsed();
     }
 
     RegistryState copy() {
         RegistryState copy = new RegistryState();
-        copy.groups.putAll(groups);
+        copy.groups.putAll(groups); copy.destroyed = destroyed.copy();
         copy.stores.putAll(stores);
         copy.open = open;
         copy.names.copyFrom(names);
@@ -275,7 +311,7 @@ final class RegistryState {
             out.writeUTF(store.getKey());
             out.writeLong(store.getValue());
         }
-        out.write(RegistryRecord.encode(groups.values()));
+        out.write(RegistryRecord.encode(records(Long.MIN_VALUE, Integer.MAX_VALUE)));
     }
 
     static RegistryState read(DataInputStream in, boolean withNames) throws IOException {
@@ -288,7 +324,7 @@ final class RegistryState {
             state.stores.put(in.readUTF(), in.readLong());
         }
         RegistryRecord.decode(ByteBuffer.wrap(in.readAllBytes()))
-                .forEach(each -> state.groups.put(each.groupId(), each));
+                .forEach(state::store);
         return state;
     }
 }

@@ -1,4 +1,5 @@
 package io.flotilla.host.replicas;
+import io.flotilla.model.SortedLongMap;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
@@ -143,8 +144,10 @@ public final class ReplicaCatalog {
     private final List<ReplicaKey> uncleaned = new ArrayList<>();
 
     private final Long2ObjectHashMap<Entry> entries = new Long2ObjectHashMap<>();
-    /** By group: the tombstone of the last replica that was removed from this host. */
-    private final Map<Long, RemovedRecord> removed = new TreeMap<>();
+    /** By group: the group uid of the last replica that was removed from this host. */
+    private final SortedLongMap removedUids = new SortedLongMap();
+    /** By group: the id of that replica. */
+    private final SortedLongMap removedReplicas = new SortedLongMap();
     /** By record key: the tombstones of groups whose id has since been used here with another uid. */
     private final Map<String, RemovedRecord> superseded = new TreeMap<>();
     /** The last initial membership, cached so that consecutive groups with equal members share one object. */
@@ -172,8 +175,7 @@ public final class ReplicaCatalog {
                         entry, read(records, RecordKeys.readingKey(read.groupId()), StoredRecord.ReadingRecord.class));
                 entries.put(read.groupId(), entry);
             } else if (RecordKeys.isRemovedKey(key)) {
-                RemovedRecord tombstone = HostIdentity.decode(key, bytes, RemovedRecord.class);
-                removed.put(tombstone.groupId(), tombstone);
+                putTombstone(HostIdentity.decode(key, bytes, RemovedRecord.class));
             } else if (RecordKeys.isSupersededKey(key)) {
                 superseded.put(key, HostIdentity.decode(key, bytes, RemovedRecord.class));
             } else if (RecordKeys.isCleanupKey(key)) {
@@ -257,15 +259,17 @@ public final class ReplicaCatalog {
     /** The group uid of the replica or tombstone with that group id; 0 if there is neither. */
     public synchronized long uidOf(long groupId) {
         Entry entry = entries.get(groupId);
-        RemovedRecord tombstone = removed.get(groupId);
-        return entry != null ? entry.group.groupUid() : tombstone != null ? tombstone.groupUid() : 0;
+        return entry != null ? entry.group.groupUid() : removedUids.get(groupId);
     }
 
-    /** The group uids of all replicas and tombstones, by group id. */
-    public synchronized SortedMap<Long, Long> groupUids() {
-        SortedMap<Long, Long> uids = new TreeMap<>();
-        removed.forEach((groupId, tombstone) -> uids.put(groupId, tombstone.groupUid()));
-        entries.forEach((groupId, entry) -> uids.put(groupId, entry.group.groupUid()));
+    /** The group uids of the first {@code limit} replicas and tombstones from that group id on, by group id. */
+    public synchronized SortedMap<Long, Long> groupUids(long firstGroup, int limit) {
+        TreeMap<Long, Long> uids = new TreeMap<>();
+        removedUids.from(firstGroup).limit(limit).forEach(tombstone -> uids.put(tombstone.key(), tombstone.value()));
+        groupIds(id -> id >= firstGroup).forEach(id -> uids.put(id, uidOf(id)));
+        while (uids.size() > limit) {
+            uids.pollLastEntry();
+        }
         return uids;
     }
 
@@ -386,7 +390,7 @@ public final class ReplicaCatalog {
 
     /** Whether this host has no replica and no tombstone. */
     public synchronized boolean isEmpty() {
-        return entries.isEmpty() && removed.isEmpty();
+        return entries.isEmpty() && removedUids.isEmpty();
     }
 
     /** The records that matter for a start of that replica, apart from the destruction of its group. */
@@ -394,7 +398,7 @@ public final class ReplicaCatalog {
         if (entries.containsKey(groupId)) {
             return StartRule.Records.REPLICA;
         }
-        if (!removed.containsKey(groupId)) {
+        if (!removedUids.containsKey(groupId)) {
             return StartRule.Records.NONE;
         }
         RemovedRecord tombstone = tombstoneOf(groupId, groupUid);
@@ -403,8 +407,19 @@ public final class ReplicaCatalog {
                 : StartRule.Records.EARLIER_TOMBSTONE;
     }
 
+    private void putTombstone(RemovedRecord tombstone) {
+        removedUids.put(tombstone.groupId(), tombstone.groupUid());
+        removedReplicas.put(tombstone.groupId(), tombstone.replicaId());
+    }
+
+    private @Nullable RemovedRecord lastTombstone(long groupId) {
+        return removedUids.containsKey(groupId)
+                ? new RemovedRecord(groupId, removedReplicas.get(groupId), removedUids.get(groupId))
+                : null;
+    }
+
     private @Nullable RemovedRecord tombstoneOf(long groupId, long groupUid) {
-        RemovedRecord last = removed.get(groupId);
+        RemovedRecord last = lastTombstone(groupId);
         return last == null || last.groupUid() == groupUid
                 ? last
                 : superseded.get(RecordKeys.supersededKey(groupId, groupUid));
@@ -412,7 +427,7 @@ public final class ReplicaCatalog {
 
     /** Returns the write, if any, that copies another group uid's tombstone before this replica's can replace it. */
     synchronized List<WriteBatch.RecordWrite> preserveTombstone(GroupRecord replica) {
-        RemovedRecord last = removed.get(replica.groupId());
+        RemovedRecord last = lastTombstone(replica.groupId());
         if (last == null || last.groupUid() == replica.groupUid()) {
             return List.of();
         }
@@ -438,7 +453,7 @@ public final class ReplicaCatalog {
         if (entry != null && entry.key().equals(key)) {
             entries.remove(key.groupId());
             version++;
-            removed.put(key.groupId(), new RemovedRecord(key.groupId(), key.replicaId(), entry.group.groupUid()));
+            putTombstone(new RemovedRecord(key.groupId(), key.replicaId(), entry.group.groupUid()));
         }
     }
 
