@@ -16,6 +16,7 @@
 # benchmark.sh timers [--groups=100000]: measures the idle cost of timers and how late they fire; one JSON line.
 # benchmark.sh subscribe [--seconds=8]: measures how far a subscriber on a follower is behind the proposer; one JSON line.
 # benchmark.sh create [--groups=10000]: compares Groups.create with a bulk start of replicas; one JSON line.
+# benchmark.sh destroyed [--groups=150000 --direct]: measures an idle server after that many groups were destroyed; one JSON line.
 # benchmark.sh operations [--groups=10000]: runs each administrative call as a loop over all groups; one JSON line each.
 #   --rows=100 keeps the states in one database, and measures a join and the space after deletions.
 # benchmark.sh damage [--groups=10000]: flips a bit in each host's shared store, and times the repair; one JSON line.
@@ -58,6 +59,7 @@ case "${1:-}" in
   timers) shift; main=TimerBench ;;
   subscribe) shift; main=SubscribeBench ;;
   create) shift; main=CreateBench ;;
+  destroyed) shift; main=DestroyedBench ;;
   operations) shift; main=OperationsBench ;;
   damage) shift; main=DamageBench ;;
   service) shift; main=ServiceBench ;;

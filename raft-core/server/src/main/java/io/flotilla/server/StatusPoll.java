@@ -220,7 +220,8 @@ record StatusPoll(ServerParts server, LocalReport local) {
         SortedMap<Long, ClusterView.Group> groups = new TreeMap<>();
         view.groups().forEach(group -> groups.put(group.groupId(), group));
         if (registry != null) {
-            destroyedAmong(groups.keySet().stream().filter(id -> !registry.containsKey(id))).forEach(groups::remove);
+            destroyedAmong(groups.keySet().stream().filter(id -> !registry.containsKey(id)))
+                    .forEach(groups::remove);
             registry.keySet().forEach(id -> groups.computeIfAbsent(id, StatusPoll::unreported));
         }
         if (server.identity().record().joined()) {

@@ -1,12 +1,11 @@
 package io.flotilla.engine.identity;
-import io.flotilla.model.SortedLongMap;
 
 import io.flotilla.codec.StoredRecord.RemovedRecord;
+import io.flotilla.model.SortedLongMap;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongConsumer;
-import org.agrona.collections.Long2LongHashMap;
 
 /** The tombstones of destroyed groups that had a replica on this host. Thread safe. */
 public final class DestroyedGroups {
@@ -25,7 +24,9 @@ public final class DestroyedGroups {
     }
 
     public synchronized void add(long groupId, long groupUid) {
-        boolean isNew = !contains(groupId); uids.put(groupId, groupUid); if (isNew) {
+        boolean isNew = !contains(groupId);
+        uids.put(groupId, groupUid);
+        if (isNew) {
             unreported.add(groupId);
             listener.accept(groupId);
         }

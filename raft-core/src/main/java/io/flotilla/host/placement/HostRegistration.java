@@ -50,7 +50,12 @@ record HostRegistration(PlacementContext host, HostPlacement placement, Registry
     private Page page(long firstGroup) {
         return new Page(
                 host.network().identity().storeIncarnation(),
-                host.catalog().groupUids(firstGroup, RegistryRecord.PAGE).headMap(Placement.METADATA_GROUP).entrySet().stream()
+                host
+                        .catalog()
+                        .groupUids(firstGroup, RegistryRecord.PAGE)
+                        .headMap(Placement.METADATA_GROUP)
+                        .entrySet()
+                        .stream()
                         .map(group -> new RegistryRecord(
                                 group.getKey(),
                                 group.getValue(),

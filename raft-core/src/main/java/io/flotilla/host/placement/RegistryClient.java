@@ -99,7 +99,9 @@ record RegistryClient(PlacementContext host, Placement placement, RegistryReques
             long firstGroup, boolean withDestroyed, SortedMap<Long, GroupState> found, Deadline deadline) {
         int limit = withDestroyed ? RegistryRecord.PAGE : Integer.MAX_VALUE;
         return registry.page(firstGroup, limit, deadline.step()).thenCompose(page -> {
-            page.stream().filter(record -> withDestroyed || record.state() != GroupState.DESTROYED).forEach(record -> found.put(record.groupId(), record.state()));
+            page.stream()
+                    .filter(record -> withDestroyed || record.state() != GroupState.DESTROYED)
+                    .forEach(record -> found.put(record.groupId(), record.state()));
             return page.size() < RegistryRecord.PAGE
                     ? CompletableFuture.completedFuture(found)
                     : listFrom(page.get(page.size() - 1).groupId() + 1, withDestroyed, found, deadline);

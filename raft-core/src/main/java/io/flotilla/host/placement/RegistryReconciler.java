@@ -171,8 +171,7 @@ final class RegistryReconciler {
         }
         unrecordedBefore = unrecorded;
         view.hosts().forEach((id, each) -> {
-            if (each.stoppedGroups().stream()
-                    .anyMatch(group -> config.manages(group) && !state.has(group))) {
+            if (each.stoppedGroups().stream().anyMatch(group -> config.manages(group) && !state.has(group))) {
                 due.add(id);
             }
         });
@@ -216,8 +215,9 @@ final class RegistryReconciler {
                 batch(state.inState(GroupState.ACTIVE).filter(each -> !running.contains(each.groupId())))) {
             work.add(recordIfDestroyed(record, hostsUp(view)));
         }
-        for (RegistryRecord record :
-                batch(view.groups().stream().map(group -> state.get(group.groupId())).filter(each -> each.state() == GroupState.DESTROYED))) {
+        for (RegistryRecord record : batch(view.groups().stream()
+                .map(group -> state.get(group.groupId()))
+                .filter(each -> each.state() == GroupState.DESTROYED))) {
             host.workers().announceDestroyed(record.groupId(), record.groupUid());
         }
         return Futures.allSettled(work);

@@ -1,19 +1,17 @@
 package io.flotilla.host.placement;
-import java.util.Comparator;
-import java.util.function.Predicate;
-import java.util.Iterator;
-import io.flotilla.model.SortedLongMap;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.GroupState;
 import io.flotilla.host.names.NameServices;
+import io.flotilla.model.SortedLongMap;
 import io.flotilla.raft.Repair;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -281,7 +279,9 @@ final class RegistryState {
     byte[] page(long firstGroup, int limit) {
         List<RegistryRecord> page = new ArrayList<>();
         for (RegistryRecord record : limit > RegistryRecord.PAGE
-                ? groups.tailMap(firstGroup).values().stream().limit(RegistryRecord.PAGE).toList()
+                ? groups.tailMap(firstGroup).values().stream()
+                        .limit(RegistryRecord.PAGE)
+                        .toList()
                 : records(firstGroup, Math.max(0, limit))) {
             page.add(visible(page.isEmpty() ? record : record.withState(record.state())));
         }
@@ -294,7 +294,8 @@ final class RegistryState {
 
     RegistryState copy() {
         RegistryState copy = new RegistryState();
-        copy.groups.putAll(groups); copy.destroyed = destroyed.copy();
+        copy.groups.putAll(groups);
+        copy.destroyed = destroyed.copy();
         copy.stores.putAll(stores);
         copy.open = open;
         copy.names.copyFrom(names);
@@ -323,8 +324,7 @@ final class RegistryState {
         for (int left = in.readInt(); left > 0; left--) {
             state.stores.put(in.readUTF(), in.readLong());
         }
-        RegistryRecord.decode(ByteBuffer.wrap(in.readAllBytes()))
-                .forEach(state::store);
+        RegistryRecord.decode(ByteBuffer.wrap(in.readAllBytes())).forEach(state::store);
         return state;
     }
 }

@@ -29,8 +29,9 @@ public final class StoredMetadata {
     public SortedMap<Long, GroupState> groups() {
         SortedMap<Long, GroupState> groups = new TreeMap<>();
         RegistryState registry = machine.registry();
-        registry.records(Long.MIN_VALUE, Integer.MAX_VALUE).forEach(record ->
-                groups.put(record.groupId(), registry.visible(record).state()));
+        registry.records(Long.MIN_VALUE, Integer.MAX_VALUE)
+                .forEach(record ->
+                        groups.put(record.groupId(), registry.visible(record).state()));
         return groups;
     }
 }

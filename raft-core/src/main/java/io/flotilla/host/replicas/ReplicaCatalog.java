@@ -1,5 +1,4 @@
 package io.flotilla.host.replicas;
-import io.flotilla.model.SortedLongMap;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
@@ -18,6 +17,7 @@ import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.ReplicaKey;
+import io.flotilla.model.SortedLongMap;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.Divergence;
 import io.flotilla.replica.ReplicaHandle;

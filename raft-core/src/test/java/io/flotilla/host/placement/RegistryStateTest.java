@@ -16,7 +16,8 @@ import org.junit.jupiter.api.Test;
 
 class RegistryStateTest {
     private static final List<RegistryRecord> RECORDS = LongStream.rangeClosed(1, 1_000)
-            .mapToObj(id -> new RegistryRecord(id, 7 * id, id % 400 == 0 ? GroupState.ACTIVE : GroupState.DESTROYED, null))
+            .mapToObj(id ->
+                    new RegistryRecord(id, 7 * id, id % 400 == 0 ? GroupState.ACTIVE : GroupState.DESTROYED, null))
             .toList();
 
     private final RegistryState state = new RegistryState();
@@ -52,7 +53,8 @@ class RegistryStateTest {
         state.write(new DataOutputStream(out));
 
         assertThat(out.toByteArray()).endsWith(RegistryRecord.encode(RECORDS));
-        RegistryState read = RegistryState.read(new DataInputStream(new ByteArrayInputStream(out.toByteArray())), false);
+        RegistryState read =
+                RegistryState.read(new DataInputStream(new ByteArrayInputStream(out.toByteArray())), false);
         assertThat(read.records(1, 2_000)).isEqualTo(RECORDS);
         assertThat(read.groups).containsOnlyKeys(400L, 800L);
     }
