@@ -69,6 +69,7 @@ public final class DestroyedBench {
         Benchmark.putEnvironment(line.put("workload", "destroyed").put("groups", groups));
         Directories.makeEmpty(directory);
         try {
+            StoppedServer.bootstrap(settings());
             try (ClusterServer server = start()) {
                 measure("new", line);
                 if (direct) {
@@ -98,7 +99,6 @@ public final class DestroyedBench {
                 .id("a")
                 .listenAddress("127.0.0.1:" + port)
                 .initialMembers(Map.of("a", "127.0.0.1:" + port))
-                .bootstrap(ServerSettings.BootstrapMode.AUTO)
                 .build();
     }
 
