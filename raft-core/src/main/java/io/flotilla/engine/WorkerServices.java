@@ -118,7 +118,7 @@ final class WorkerServices implements ReplicaServices, SteadyReplicas.Output {
 
     @Override
     public void onCommitted(Replica replica, Membership membership) {
-        parts.groups.hooks().onMembership(replica);
+        parts.groups.hooks().onMembership(replica, membership);
         parts.context.addresses().onMembership(membership);
     }
 

@@ -27,7 +27,7 @@ import java.util.List;
  * <ol>
  *   <li>A follower must notice that its leader is gone. It relies on pulses only after an offer that carried the
  *       current epoch of the leader's worker. From that offer on, the leader sends a notice when it steps down, stops,
- *       fails or commits a new membership. The follower then gets the notice, or a later pulse with an unexpected
+ *       fails or commits a change of members. The follower then gets the notice, or a later pulse with an unexpected
  *       epoch, or no pulse for a timeout. In each case its election timer runs again.
  * <li>A leader must notice that it has lost its quorum. The same holds with the roles reversed, from the acceptance on.
  * A member whose pulses arrive while its answers do not is found by {@link LossDetector}. The quorum check runs again

@@ -1,5 +1,6 @@
 package io.flotilla.engine.worker;
 
+import io.flotilla.model.Membership;
 import io.flotilla.replica.Replica;
 import io.flotilla.request.Request;
 
@@ -59,5 +60,5 @@ public interface ReplicaHooks {
     default void onLeadership(Replica replica) {}
 
     /** Called when a replica has learned of a newer committed membership. */
-    default void onMembership(Replica replica) {}
+    default void onMembership(Replica replica, Membership membership) {}
 }
