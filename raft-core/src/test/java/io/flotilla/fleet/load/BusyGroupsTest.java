@@ -46,6 +46,25 @@ class BusyGroupsTest {
         assertThat(backgroundMessages(300)).isLessThan(few * 3 / 2);
     }
 
+    /** The first call records the feature of sessions, which must not end the groups' support agreements. */
+    @Test
+    void firstCallsOfManyGroupsStartNoHeartbeats() {
+        Fleet groups = Fleet.manyGroups(300, PRODUCTION);
+        groups.stage.setDelays(300);
+        groups.ids().forEach(group -> groups.keepWriting(groups.leaderHost(group), group));
+        groups.stage.runFor(3_150);
+        long before = groups.counter("messages_sent") - MESSAGES_PER_WRITE * groups.writes();
+
+        var calls = groups.ids()
+                .mapToObj(group -> groups.leaderHost(group).propose(group, Fleet.COMMAND, Fleet.TIMEOUT))
+                .toList();
+        groups.stage.runFor(3_000);
+
+        assertThat(calls).allSatisfy(call -> assertThat(call).isCompleted());
+        long messages = groups.counter("messages_sent") - MESSAGES_PER_WRITE * groups.writes() - before;
+        assertThat(messages / 300).as("messages of a group").isLessThan(5 * MESSAGES_PER_WRITE);
+    }
+
     @Test
     void heartbeatsToAHostThatIsDownAreBounded() {
         Fleet groups = Fleet.manyGroups(300, limits(8, 1024, 1 << 20));
