@@ -10,6 +10,7 @@ import io.flotilla.request.CancellingFuture;
 import io.flotilla.request.Futures;
 import io.flotilla.request.Request;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -26,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class NameRoutes {
     private static final int MAX_ROUTES = 1 << 17;
+    /** The routes of this many destroyed groups stay, because they keep the order of the calls still in flight. */
+    private static final int KEPT_DESTROYED = 1024;
+
     private static final long MAX_WAITING_BYTES = 64 << 20;
     /** What a waiting call costs besides its payload. */
     private static final int CALL_BYTES = 512;
@@ -138,6 +142,7 @@ final class NameRoutes {
             Comparator.<Call<?>>comparingLong(call -> call.deadlineNs).thenComparingLong(call -> call.number));
     private long waitingBytes;
     private boolean sweeps;
+    private final ArrayDeque<Route> destroyed = new ArrayDeque<>(0);
 
     NameRoutes(NameCalls calls) {
         this.calls = calls;
@@ -169,10 +174,14 @@ final class NameRoutes {
     }
 
     /** Forgets a group that this caller has destroyed, because its replicas may still serve after a forced end. */
-    void forget(String name, long groupId) {
+    synchronized void forget(String name, long groupId) {
         Route route = routes.get(name);
         if (route != null) {
             forget(route, groupId, true);
+            destroyed.add(route);
+            if (destroyed.size() > KEPT_DESTROYED) {
+                dropIfUnused(destroyed.remove());
+            }
         }
     }
 

@@ -19,7 +19,7 @@ public final class Compactor {
     /**
      * Compaction settings.
      *
-     * @param spareBytes garbage that is always tolerated, even in the smallest store
+     * @param spareBytes garbage that is tolerated even in the smallest store, unless many replicas were removed
      * @param budgetBytes the live bytes that compaction may move per transaction; a large write batch raises this limit
      */
     public record Effort(long spareBytes, int budgetBytes) {
@@ -28,6 +28,9 @@ public final class Compactor {
 
     /** The minimum cost of processing a chunk, in bytes of the budget. */
     private static final int COST_OF_A_CHUNK = 1024;
+
+    /** What a removed replica counts against the spare bytes. It takes heap until all its chunks are freed. */
+    private static final long COST_OF_A_TOMBSTONE = 8192;
 
     private final GroupIndex index;
     private final ChunkTable chunks;
@@ -55,7 +58,9 @@ public final class Compactor {
     }
 
     private long excessBytes() {
-        return chunks.wastedBytes() - chunks.liveBytes() / 2 - effort.spareBytes();
+        long spareBytes =
+                Math.max(effort.spareBytes() / 32, effort.spareBytes() - index.tombstones() * COST_OF_A_TOMBSTONE);
+        return chunks.wastedBytes() - chunks.liveBytes() / 2 - spareBytes;
     }
 
     /**

@@ -82,11 +82,11 @@ final class GroupIndex {
     }
 
     /**
-     * Whether the index has a tombstone. A new replica counts as a tombstone until its first batch is written. Writer
+     * The number of tombstones. A new replica counts as a tombstone until its first batch is written. Writer
      * thread only.
      */
-    boolean hasTombstones() {
-        return notAlive > 0;
+    int tombstones() {
+        return notAlive;
     }
 
     /** Every replica, in no order. Writer thread only. */

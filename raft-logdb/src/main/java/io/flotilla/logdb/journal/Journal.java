@@ -262,7 +262,7 @@ final class Journal {
         long bytes = 0;
         Chunk chunk = chunks.firstDead();
         while (chunk != null && freed.size() < maxChunks && bytes < maxBytes) {
-            if (index.hasTombstones()) {
+            if (index.tombstones() > 0) {
                 countFreedRecords(chunk);
             }
             for (int i = 0; i < chunk.values; i++) {

@@ -124,6 +124,27 @@ class JournalCompactionTest {
         assertThat(chunks()).isZero();
     }
 
+    @Test
+    void thousandsOfRemovedReplicasStartACompactionBelowTheSpareBytes() throws LogDbException {
+        LogDb db = open(Compactor.Effort.DEFAULT);
+        WriteBatch removals = new WriteBatch();
+        for (int i = 1; i <= BATCHES; i++) {
+            WriteBatch shared = batch(append(SMALL, i, block(SMALL, i, i + 1, 1)));
+            for (int j = 0; j < 100; j++) {
+                ReplicaKey job = new ReplicaKey(100L * i + j, 1);
+                shared.writes().add(append(job, 1, large(job, 1, 1, 1_000)));
+                removals.remove(job);
+            }
+            db.save(shared);
+        }
+        long before = store.fileBytes();
+
+        db.save(removals);
+        saveLittle(db, 100);
+
+        assertThat(store.fileBytes()).isLessThan(before * 2 / 3);
+    }
+
     private static void remove(LogDb db, ReplicaKey key) throws LogDbException {
         WriteBatch batch = new WriteBatch();
         batch.remove(key);
