@@ -1,6 +1,7 @@
 package io.flotilla.codec;
 
 import io.flotilla.LeaderInfo;
+import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.internal.MembershipEdit;
@@ -36,8 +37,14 @@ public sealed interface GroupCall<R extends @Nullable Object> {
     }
 
     /**
-     * Starts to use one {@link io.flotilla.model.GroupFeatures feature}. {@code leaseMs} is the lease, for compression
+     * Starts to use one {@link GroupFeatures feature}. {@code leaseMs} is the lease, for compression
      * the codec (0 none, 1 LZ4), and for application versions the version.
      */
-    record UseFeature(long feature, int leaseMs) implements GroupCall<@Nullable Void> {}
+    record UseFeature(long feature, int leaseMs) implements GroupCall<@Nullable Void> {
+        /**
+         * Asks for {@link GroupFeatures#RUNS}. A leader of release 0.13 would record any single bit without keeping its
+         * own release out, but it refuses two bits as malformed.
+         */
+        public static final long RUNS = GroupFeatures.RUNS | GroupFeatures.SESSIONS;
+    }
 }

@@ -100,7 +100,8 @@ public final class GroupCallServer {
         } else if (call instanceof GroupCall.UseFeature use) {
             boolean isVersion = use.feature() == GroupFeatures.APPLICATION_VERSIONS;
             int maxValue = use.feature() == GroupFeatures.COMPRESSION ? 1 : GroupFeatures.MAX_LEASE_MS;
-            if (Long.bitCount(use.feature()) != 1 || use.leaseMs() < 0 || (!isVersion && use.leaseMs() > maxValue)) {
+            boolean isOne = Long.bitCount(use.feature()) == 1 || use.feature() == GroupCall.UseFeature.RUNS;
+            if (!isOne || use.leaseMs() < 0 || (!isVersion && use.leaseMs() > maxValue)) {
                 throw new FlotillaException.InvalidRequest("malformed call: " + use + " is out of range");
             }
             if (hasPlacement && (isVersion || use.feature() == GroupFeatures.DESTROY)) {

@@ -12,6 +12,7 @@ import io.flotilla.LeaderInfo;
 import io.flotilla.OpenSnapshot;
 import io.flotilla.RecordedReplica;
 import io.flotilla.SnapshotInfo;
+import io.flotilla.codec.GroupCall;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.worker.Control;
@@ -62,6 +63,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
@@ -376,6 +378,24 @@ public final class HostGroups implements Groups {
      */
     public CompletableFuture<@Nullable Void> enableFeature(long groupId, long feature, Duration timeout) {
         return useFeature(groupId, feature, 0, timeout);
+    }
+
+    /**
+     * Records {@link GroupFeatures#RUNS}, so that no host of release 0.13 applies the group's later entries.
+     * Idempotent; does not block.
+     *
+     * @return false, without a change, if a member is known to run that release or to allow a rollback to it
+     */
+    public CompletableFuture<Boolean> excludeLastRelease(long groupId, Duration timeout) {
+        return useFeature(groupId, GroupCall.UseFeature.RUNS, 0, timeout)
+                .thenApply(done -> true)
+                .exceptionallyCompose(failure -> {
+                    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+                    return cause instanceof FlotillaException.Unsupported
+                                    || cause instanceof FlotillaException.InvalidRequest
+                            ? CompletableFuture.completedFuture(false)
+                            : CompletableFuture.failedFuture(failure);
+                });
     }
 
     /**

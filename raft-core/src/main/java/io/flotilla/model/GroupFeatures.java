@@ -54,8 +54,9 @@ public record GroupFeatures(
     public static final long NAMES = 1L << 29;
 
     /**
-     * Feature bit: the log may have packed blocks. Hosts announce it by their protocol level, not by this bit. Release
-     * 0.13 cannot read such a membership, so exports and answers to other hosts omit it.
+     * Feature bit: the log may have packed blocks, and steps that raise the revisions of the shards. Hosts announce it
+     * by their protocol level, not by this bit. Release 0.13 cannot read such a membership, so exports and answers to
+     * other hosts omit it.
      */
     public static final long RUNS = 1L << 32;
 

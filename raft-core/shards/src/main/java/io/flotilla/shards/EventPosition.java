@@ -6,7 +6,7 @@ import io.flotilla.FlotillaException;
  * The place of an event among those of its key. A consumer stores the last position for each key, and skips an event
  * that {@link #isCoveredBy} it. That also stops a late delivery of an old event.
  *
- * @param history changes with a restore, a quorum repair and any other reconciliation, after which revisions can repeat
+ * @param history changes with a restore, a quorum repair and any other reconciliation, which can undo earlier events
  * @param revision the revision of the command or timer that has emitted the event
  * @param ordinal rises within one revision
  */

@@ -5,7 +5,7 @@ package io.flotilla.shards;
  *
  * @param key the routing key
  * @param payload what the caller has proposed
- * @param revision at least 1. It rises with each command of a partition, also across moves, but not across a repair
+ * @param revision at least 1. It rises with each command of a partition, also across moves, restores and repairs
  *     or a restore
  * @param applicationVersion as {@link io.flotilla.statemachine.Command#applicationVersion}. A move never lowers it
  */

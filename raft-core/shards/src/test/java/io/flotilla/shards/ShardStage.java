@@ -64,6 +64,7 @@ final class ShardStage extends Rig {
     ClientAccess clients = ClientAccess.writers("web").admins("ops");
     KeyAccess keys = (request, key) -> {};
     int applicationVersion;
+    boolean allowsRollback;
     Supplier<PartitionMachine> machines = Lists::new;
     /** By host, for builds that differ. */
     Function<String, PartitionMachine> machinesOf = id -> machines.get();
@@ -130,6 +131,7 @@ final class ShardStage extends Rig {
                     .build();
         };
         stage.configure((id, config) -> config.placement(true)
+                .allowRollback(allowsRollback)
                 .applicationVersion(Math.max(applicationVersion, service(id).applicationVersion()))
                 .resolver(service(id)::factory)
                 .clients(service(id).access(clients, keys)));

@@ -101,6 +101,7 @@ final class Workload {
     private final SplittableRandom random;
     private final List<String> violations = new ArrayList<>();
     private final Map<String, Append> byItem = new HashMap<>();
+    private final Map<String, Long> revisions = new HashMap<>();
     private ListHistory history = new ListHistory(1, Set.of(), Set.of());
     private int repairs;
     private long processes;
@@ -216,11 +217,13 @@ final class Workload {
         byItem.put(append.item, append);
         append.refused = kind.equals("x");
         record(process, EventType.INVOKE, Function.APPEND, key, append.item);
+        long earlier = revisions.getOrDefault(key, 0L);
         var unused = call.apply(append).whenComplete((result, failure) -> {
             if (kind.equals("x")) {
                 rejections += failure == null && result.value() == FeatureLists.REJECTED ? 1 : 0;
             } else if (failure == null) {
                 append.ackedMs = time.nowMs();
+                checkRevision(append, earlier, result);
             } else if (Failures.cause(failure) instanceof FlotillaException known
                     && known.outcome() != Outcome.APPLIED) {
                 append.refused = known.outcome() == Outcome.NOT_APPLIED;
@@ -230,6 +233,14 @@ final class Workload {
             EventType end = append.refused ? EventType.FAIL : failure == null ? EventType.OK : EventType.INFO;
             record(process, end, Function.APPEND, key, append.item);
         });
+    }
+
+    /** @param earlier the key's highest revision when the append began, which a repair may have lost since */
+    private void checkRevision(Append append, long earlier, Result result) {
+        if (result.value() <= earlier) {
+            violations.add("the revision of " + append.key + " has fallen from " + earlier + " to " + result.value());
+        }
+        revisions.merge(append.key, result.value(), Math::max);
     }
 
     /** Appends to a few keys in bulk. The history checks what the load reports of each append. */

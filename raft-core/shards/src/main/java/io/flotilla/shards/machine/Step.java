@@ -50,7 +50,8 @@ public sealed interface Step {
                         Ranges.read(in),
                         Ranges.read(in),
                         in.hasMore() ? in.number() : 0,
-                        in.hasMore() && in.flag());
+                        in.hasMore() && in.flag(),
+                        in.hasMore() ? in.number() : 0);
             case ENABLE -> new Enable((int) Math.min(move - 1, Integer.MAX_VALUE));
             case UPGRADE -> new Upgrade(move - 1, in.number(), in.number());
             case HOLD ->
@@ -331,8 +332,19 @@ public sealed interface Step {
      * @param added hashes that start empty
      * @param history random; the new epoch and history of a group with format 3. It is 0 from release 0.8
      * @param inDoubt whether some groups have returned to the past, but not all to one consistent cut
+     * @param revision later revisions exceed this one. Release 0.13 ignores it, so it must be 0 unless the group keeps
+     *     that release out
      */
-    record Resolve(long move, int repairs, Ranges kept, Ranges added, long history, boolean inDoubt) implements Step {
+    record Resolve(long move, int repairs, Ranges kept, Ranges added, long history, boolean inDoubt, long revision)
+            implements Step {
+        public Resolve(long move, int repairs, Ranges kept, Ranges added, long history, boolean inDoubt) {
+            this(move, repairs, kept, added, history, inDoubt, 0);
+        }
+
+        public Resolve withRevision(long least) {
+            return new Resolve(move, repairs, kept, added, history, inDoubt, least);
+        }
+
         @Override
         public void apply(ShardState state, Command command, WriteView store, HiddenRows hidden) {
             if (state.move != move || state.role != Role.FENCED || state.repairs != repairs) {
@@ -358,6 +370,7 @@ public sealed interface Step {
             state.owned = kept;
             state.rank = 2 * move;
             state.reconciledRepairs = state.repairs;
+            state.revisionOffset = Math.max(state.revisionOffset, revision - command.index());
             int room = DELETE_LIMIT - store.deleteRange(RowKeys.piece(0), null, DELETE_LIMIT);
             for (Range other : kept.of(Ranges.NONE)) {
                 room -= hidden.deleteRange(other.from(), other.to(), room);
@@ -373,7 +386,10 @@ public sealed interface Step {
             Wire.Writer out = start(Opcode.RESOLVE, move).number(repairs);
             kept.write(out);
             added.write(out);
-            return (history == 0 ? out : out.number(history).flag(inDoubt)).toBytes();
+            if (history != 0 || revision != 0) {
+                out.number(history).flag(inDoubt);
+            }
+            return (revision == 0 ? out : out.number(revision)).toBytes();
         }
     }
 
