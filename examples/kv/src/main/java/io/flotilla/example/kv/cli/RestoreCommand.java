@@ -1,6 +1,5 @@
 package io.flotilla.example.kv.cli;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
 
 import io.flotilla.InitialData;
@@ -24,7 +23,6 @@ import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import me.tongfei.progressbar.ProgressBar;
@@ -46,17 +44,6 @@ import picocli.CommandLine.Parameters;
             "    --members=r1=127.0.0.1:8001,r2=127.0.0.1:8011,r3=127.0.0.1:8021"
         })
 final class RestoreCommand extends Action {
-    /**
-     * The number of revisions that a restore skips. It exceeds the writes that the old cluster can have accepted since
-     * the backup, so no revision is reused.
-     */
-    private static final long REVISION_GAP = 1L << 40;
-
-    /**
-     * The width of {@link #revisionOffset} in bits. Revisions stay exact as JSON numbers for 31 successive restores.
-     */
-    private static final int OFFSET_BITS = 48;
-
     @Parameters(paramLabel = "FILE")
     Path file = Path.of("");
 
@@ -77,7 +64,7 @@ final class RestoreCommand extends Action {
             names = "--deployment",
             required = true,
             paramLabel = "NAME",
-            description = "A cluster name that was never used. It keeps old nodes out and selects the new revisions.")
+            description = "A cluster name that was never used. It keeps old nodes out.")
     String deployment = "";
 
     @Option(
@@ -118,6 +105,7 @@ final class RestoreCommand extends Action {
         Path marker = Files.createFile(Files.createDirectories(dataDir).resolve(NodeRecord.RESTORING));
         try {
             importGroups(config, backup);
+            Files.createFile(dataDir.resolve(NodeRecord.RESTORED)); // the next line syncs the directory
             NodeRecord.write(config, null);
             owner.close(); // before the marker goes, so that a complete restore can always be opened
             Files.delete(marker);
@@ -145,11 +133,9 @@ final class RestoreCommand extends Action {
     }
 
     private void importGroups(KvConfig config, BackupFile.Summary summary) throws IOException {
-        long offset = revisionOffset();
-        long index = summary.highestIndex() + REVISION_GAP + offset;
-        // The fingerprint includes the offset and the number of groups, so nodes that differ in them reject each other.
+        long index = summary.highestIndex() + 1;
+        // The fingerprint includes the number of groups, so nodes that differ in it reject each other.
         long fingerprint = ((summary.keys() << Integer.SIZE) | HexFormat.fromHexDigitsToLong(summary.checksum()))
-                ^ offset
                 ^ (config.groups() - summary.groups());
         KeyGroups target = config.keyGroups();
         boolean regroups = !target.equals(new KeyGroups(summary.groups(), summary.keyTags()));
@@ -182,15 +168,6 @@ final class RestoreCommand extends Action {
         } catch (KvStoreException e) {
             throw new IOException(file + " cannot be restored: " + e.getMessage(), e);
         }
-    }
-
-    /**
-     * An offset for revisions, hashed from the cluster's name. All nodes of a cluster get the same offset, and a
-     * restore under another name gets a different one.
-     */
-    private long revisionOffset() {
-        UUID hash = UUID.nameUUIDFromBytes(deployment.getBytes(UTF_8));
-        return hash.getMostSignificantBits() >>> (Long.SIZE - OFFSET_BITS);
     }
 
     /** Lists the data directory without lost+found, so that a new mount point counts as empty. */

@@ -41,6 +41,9 @@ public final class NodeRecord {
     /** A file of this name marks a data directory whose restore has not finished. */
     public static final String RESTORING = "restore.incomplete";
 
+    /** A file of this name marks a restored data directory whose groups may not have raised their revisions yet. */
+    public static final String RESTORED = "restored";
+
     private static final Logger LOG = LoggerFactory.getLogger(NodeRecord.class);
     private static final String FILE = "node.properties";
 

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param value null if the key was deleted or has expired
  * @param index the log index of the command or timer
- * @param revision the same, unless the group was {@linkplain RaiseRevisions repaired}
+ * @param revision the same, unless the group was {@linkplain RaiseRevisions repaired or restored}
  */
 @SuppressWarnings("ArrayRecordComponent") // equal only if they share their arrays
 public record Change(byte[] key, byte @Nullable [] value, long index, long revision) {

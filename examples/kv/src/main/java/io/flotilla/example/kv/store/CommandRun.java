@@ -151,7 +151,7 @@ final class CommandRun {
         return index + revisionOffset;
     }
 
-    /** Reads the whole group. It records no changes, because the repair has ended all watches. */
+    /** Reads the whole group. It records no changes, because a repair or a restore has ended all watches. */
     private void raise(RaiseRevisions command) throws KvStoreException {
         long lastCertain = command.commitIndex() + revisionOffset;
         revisionOffset = command.offsetAfter(revisionOffset);

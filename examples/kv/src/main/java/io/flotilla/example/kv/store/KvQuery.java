@@ -126,6 +126,13 @@ public sealed interface KvQuery {
      */
     record Progress(long writtenIndex, long nowMs) {}
 
+    /** The result is the index of the last command or timer, and the revision offset, each as a big-endian i64. */
+    record Offset() implements KvQuery {
+        public byte[] encode() {
+            return new byte[] {'O'};
+        }
+    }
+
     /** Reads an encoded query, and throws an unchecked exception for anything else. */
     static KvQuery decode(byte[] bytes) {
         ByteBuffer in = ByteBuffer.wrap(bytes);
@@ -136,6 +143,7 @@ public sealed interface KvQuery {
             case 'S' -> Scan.decode(in);
             case 's' -> new SmallScan(in.getInt(), Scan.decode(in));
             case 'A' -> new Applied();
+            case 'O' -> new Offset();
             default -> throw new IllegalArgumentException("unknown query type " + bytes[0]);
         };
     }

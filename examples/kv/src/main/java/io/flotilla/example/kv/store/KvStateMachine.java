@@ -9,6 +9,7 @@ import io.flotilla.statemachine.StorageFullException;
 import io.flotilla.statemachine.TimedStateMachine;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -190,6 +191,13 @@ public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot>, Tim
                             .encode();
                 }
             }
+        }
+        if (known instanceof KvQuery.Offset) {
+            GroupRecord record = store.latestRecord(groupId);
+            return ByteBuffer.allocate(2 * Long.BYTES)
+                    .putLong(record.appliedIndex())
+                    .putLong(record.revisionOffset())
+                    .array();
         }
         return known instanceof KvQuery.ReadProgress ? new KvQuery.Progress(writtenIndex, nowMs()) : position();
     }

@@ -5,7 +5,7 @@ package io.flotilla.example.kv.store;
  * writes, so an index alone does not identify a state.
  */
 public final class Positions {
-    /** Each restore raises the indexes by up to 2^48, so they need most bits. The count wraps around. */
+    /** A restore continues the indexes at the revisions, so they need most bits. The count wraps around. */
     private static final int INDEX_BITS = 58;
 
     private Positions() {}

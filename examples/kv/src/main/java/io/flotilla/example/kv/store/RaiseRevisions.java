@@ -2,11 +2,13 @@ package io.flotilla.example.kv.store;
 
 import java.nio.ByteBuffer;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import org.agrona.DirectBuffer;
 
 /**
- * The command that follows a repair. A revision is a log index plus the group's offset, and a repair reuses the indexes
- * of lost writes, so this raises the offset above all their revisions. A repetition only raises it further. Big-endian:
+ * The command that follows a repair or a restore. A revision is a log index plus the group's offset, and both reuse the
+ * indexes of lost writes, so this raises the offset above all their revisions. A repetition only raises it further.
+ * Big-endian:
  *
  * <pre>
  *   u8 version, u8 type 5, i64 commitIndex, i64 minOffset
@@ -21,24 +23,24 @@ public record RaiseRevisions(long commitIndex, long minOffset) {
     private static final byte TYPE = 5;
     private static final int BYTES = 18;
 
-    /** More writes than a replica can have missed. */
-    private static final long FIRST_OFFSET = 1L << 40;
+    /** Exceeds the revisions after 15 successive restores by release 0.13, each of which added up to 2^48. */
+    private static final long FIRST_REVISION = 1L << 52;
 
-    /** The step of a repair whose clock has not passed the previous repair. */
+    /** The step if the clock has not passed the previous command. */
     private static final long STEP_WITHOUT_CLOCK = 1L << 32;
 
     private static final Instant EPOCH = Instant.parse("2026-01-01T00:00:00Z");
 
-    /** More than a group writes in a second, on average. */
-    private static final long STEP_PER_SECOND = 1L << 16;
+    /** With a clock that is further ahead, revisions still stay exact as JSON numbers. */
+    private static final Instant LATEST = Instant.parse("2150-01-01T00:00:00Z");
 
-    /** With a clock that is far ahead, revisions still stay exact as JSON numbers. */
-    private static final long MAX_SECONDS = 1L << 32;
-
-    /** The offset grows with the time, so that it also exceeds that of a repair which this replica has missed. */
+    /**
+     * Only the clock orders two restores or repairs that know nothing of each other. So the next revision grows by one
+     * for each microsecond, which is faster than a group writes, and does not depend on the group's log index.
+     */
     public static RaiseRevisions at(Instant now, long commitIndex) {
-        long seconds = Math.max(0, Math.min(MAX_SECONDS, now.getEpochSecond() - EPOCH.getEpochSecond()));
-        return new RaiseRevisions(commitIndex, FIRST_OFFSET + seconds * STEP_PER_SECOND);
+        long micros = now.isBefore(EPOCH) ? 0 : ChronoUnit.MICROS.between(EPOCH, now.isAfter(LATEST) ? LATEST : now);
+        return new RaiseRevisions(commitIndex, FIRST_REVISION + micros - commitIndex);
     }
 
     /** Follows the clock if possible: a fixed step gives two survivors that are repaired in turn the same offset. */

@@ -70,7 +70,11 @@ class PlacedMembersTest {
         AddressBook book = new AddressBook(host, Map.of("h1", "h1:1", "h2", "h2:1"));
         MemberChanges changes = new MemberChanges(host, "h1", 1, book, Runnable::run);
         ClusterConfig config = new ClusterConfig(
-                settings, host, changes, new SessionWriter(host, new WritePause(TIMEOUT), TIMEOUT), Runnable::run);
+                settings,
+                host,
+                changes,
+                new SessionWriter(host, new WritePause(TIMEOUT), new RestoredGroups(settings, host), TIMEOUT),
+                Runnable::run);
         return new PlacedMembers(host, config, book, Runnable::run);
     }
 

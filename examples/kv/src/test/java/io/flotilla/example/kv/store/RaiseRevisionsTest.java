@@ -63,8 +63,20 @@ class RaiseRevisionsTest {
 
         assertThat(RaiseRevisions.at(now.plusSeconds(3600), 0).offsetAfter(0))
                 .isGreaterThan(RaiseRevisions.at(now, 0).offsetAfter(0) + 3600 * 50_000L);
-        assertThat(RaiseRevisions.at(Instant.EPOCH, 0).offsetAfter(0)).isEqualTo(OFFSET);
-        assertThat(RaiseRevisions.at(Instant.MAX, 0).offsetAfter(0)).isLessThan(1L << 49);
+        assertThat(RaiseRevisions.at(Instant.EPOCH, 0).offsetAfter(0)).isEqualTo(1L << 52);
+        assertThat(RaiseRevisions.at(Instant.MAX, 0).offsetAfter(0)).isLessThan(1L << 53);
+    }
+
+    @Test
+    void manyRestoresAndRepairsRiseWithTheClockAndStayExactAsJsonNumbers() {
+        Instant now = Instant.parse("2027-01-01T00:00:00Z");
+        long revision = 15L << 48;
+        for (int i = 0; i < 100_000; i++) {
+            long index = i % 2 == 0 ? revision : 1; // the newest backup, or an old one
+            long next = index + RaiseRevisions.at(now.plusSeconds(i), index).offsetAfter(0);
+            assertThat(next).isGreaterThan(revision).isLessThan(1L << 53);
+            revision = next + 500_000;
+        }
     }
 
     @Test
