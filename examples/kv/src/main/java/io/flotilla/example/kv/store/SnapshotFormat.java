@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *   header   magic "FKVS", version u16, reserved u16, applied index i64
  *   record   key length i32 (1..480), key, revision i64, value length i32, value         any number of them
  *   deadline -2 as i32, group time i64                                                  before a record that has a TTL
- *   offset   -4 as i32, revision offset i64                                             first, after a repair or a restore
+ *   offset   -4 as i32, revision offset i64                                             first, unless it is 0
  *   clock    -3 as i32, group time i64, changed index i64                               next, if group time is in use
  *   end      -1 as i32, number of records i64, CRC32C of all bytes before it i32
  * </pre>
