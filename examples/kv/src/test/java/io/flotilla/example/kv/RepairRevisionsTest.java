@@ -75,9 +75,10 @@ class RepairRevisionsTest extends NodesTestBase {
         first = Math.max(first, put(4, "owner"));
         nodes.stop(2, 3, 4);
 
-        restore(newer, "prod-2", 5);
+        nodes.wipe(1);
+        restore(newer, "prod-2", 1, 5);
         long second = put(5, "owner");
-        nodes.stop(5);
+        nodes.stop(1, 5);
 
         restore(old, "prod-3", 6);
         long third = put(6, "owner");
