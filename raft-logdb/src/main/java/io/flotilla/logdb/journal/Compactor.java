@@ -29,7 +29,7 @@ public final class Compactor {
     /** The minimum cost of processing a chunk, in bytes of the budget. */
     private static final int COST_OF_A_CHUNK = 1024;
 
-    /** What a removed replica counts against the spare bytes. It takes heap until all its chunks are freed. */
+    /** What a removed replica counts against the tolerated garbage. It takes heap until all its chunks are freed. */
     private static final long COST_OF_A_TOMBSTONE = 8192;
 
     private final GroupIndex index;
@@ -58,9 +58,8 @@ public final class Compactor {
     }
 
     private long excessBytes() {
-        long spareBytes =
-                Math.max(effort.spareBytes() / 32, effort.spareBytes() - index.tombstones() * COST_OF_A_TOMBSTONE);
-        return chunks.wastedBytes() - chunks.liveBytes() / 2 - spareBytes;
+        long tolerated = chunks.liveBytes() / 2 + effort.spareBytes();
+        return chunks.wastedBytes() - Math.max(tolerated / 8, tolerated - index.tombstones() * COST_OF_A_TOMBSTONE);
     }
 
     /**
