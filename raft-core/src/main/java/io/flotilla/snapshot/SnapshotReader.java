@@ -105,6 +105,15 @@ public final class SnapshotReader {
         }
     }
 
+    /** The checksum in the footer, which this does not verify. */
+    public int declaredChecksum() throws IOException {
+        long before = position;
+        position = file.length() - Integer.BYTES;
+        byte[] bytes = readBytes(Integer.BYTES);
+        position = before;
+        return ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).getInt();
+    }
+
     /** As {@link SnapshotWriter#checksum}, once the file is verified. */
     public long checksum() {
         return checksum;

@@ -1,4 +1,5 @@
 package io.flotilla.server;
+import java.util.Comparator;
 
 import static io.flotilla.server.StoredCopy.BY_LOG;
 
@@ -86,7 +87,7 @@ final class GroupRecovery {
     }
 
     private Optional<StoredCopy> newestUsable() {
-        return copies.stream().filter(StoredCopy::isUsable).max(BY_LOG);
+        return copies.stream().filter(StoredCopy::isUsable).max(Comparator.comparing((StoredCopy copy) -> !copy.differs()).thenComparing(BY_LOG));
     }
 
     /**
@@ -165,7 +166,8 @@ final class GroupRecovery {
         if (chosen.missedRecovery() && !found.isSplit()) {
             notes.add(chosen.server() + " has missed a recovery, so it lacks any writes since then");
         }
-        if (chosen.owner().disabled()) {
+        if (step == Step.REPAIR && chosen.differs()) { notes.add("the state of " + chosen.server() + " has differed from that of a majority, and may be wrong"); }
+ if (chosen.owner().disabled()) {
             notes.add(chosen.server() + " was rolled back, so it lacks any writes since then");
         }
         for (StoredCopy copy : all) {
@@ -175,7 +177,7 @@ final class GroupRecovery {
             discards.add(copy.server());
             if (copy.log().uid() != chosen.log().uid()) {
                 notes.add("another group with this id on " + copy.server() + " is given up");
-            } else if (BY_LOG.compare(copy, chosen) > 0 && !copy.isUsable()) {
+            } else if (BY_LOG.compare(copy, chosen) > 0 && !copy.flaw().isEmpty()) {
                 notes.add("the newer log of " + copy.server() + " is given up: " + copy.flaw());
             } else if (!copy.sharesHistory(chosen) && copy.hasWritesBeyond(chosen)) {
                 notes.add("a repair separates the log of " + copy.server() + " (term "

@@ -82,7 +82,7 @@ public record Inspection(
      * @param quorums the voters of that membership; two lists during joint consensus
      * @param witness whether it votes without keeping the state
      * @param superseded whether an unfinished recovery keeps it stopped
-     * @param obstacle why its group cannot continue from it alone; empty if it can
+     * @param obstacle why its group cannot continue from it alone, or only as a last resort; otherwise empty
      * @param canRun false if it is quarantined, or its state failed to open at its last start; null or absent in a file
      *     of release 0.8
      * @param outline the terms and the last command of its log; null or absent there too, and if the log is damaged
@@ -365,7 +365,8 @@ public record Inspection(
                 superseded,
                 host.failure(log.groupId())
                         .map(reason -> "the replica has failed: " + reason)
-                        .orElse(LocalRecovery.isAlone(log) ? "" : Objects.requireNonNullElse(log.obstacle(), "")),
+                        .or(() -> Optional.ofNullable(LocalRecovery.isAlone(log) ? null : log.obstacle()))
+ .orElse(host.parts().records().differs(log.groupId()) ? StoredCopy.DIFFERS : ""),
                 host.parts().records().canRun(log.groupId()),
                 outline);
     }

@@ -14,6 +14,9 @@ record StoredCopy(Inspection owner, Inspection.Replica log, boolean missedRecove
     static final Comparator<StoredCopy> BY_LOG = Comparator.<StoredCopy>comparingLong(copy -> copy.log.lastTerm())
             .thenComparingLong(copy -> copy.log.lastIndex());
 
+    /** The obstacle of a replica that differs from its group. Such a copy is usable, but is the last choice. */
+    static final String DIFFERS = "its state differs from that of a majority";
+
     String server() {
         return owner.server();
     }
@@ -24,8 +27,9 @@ record StoredCopy(Inspection owner, Inspection.Replica log, boolean missedRecove
     }
 
     boolean isUsable() {
-        return flaw().isEmpty();
-    }
+        return flaw().isEmpty() || differs(); }
+
+    boolean differs() { return flaw().equals(DIFFERS); }
 
     /** Whether the replica may keep its membership. A server that was rolled back may have lost votes and entries. */
     boolean mayStay() {

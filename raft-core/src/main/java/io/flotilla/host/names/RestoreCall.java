@@ -59,18 +59,18 @@ public final class RestoreCall {
     }
 
     /**
-     * Identifies the state in a file.
+     * Identifies the state in a file. Its header is not enough, because separate clusters can write equal ones.
      *
      * @throws IOException if it must not replace the group that has this name
      */
-    public static long fingerprint(SnapshotHeader header, String name, long expectedId) throws IOException {
+    public static long fingerprint(StoredFile file, String name, long expectedId) throws IOException { SnapshotReader reader = new SnapshotReader(file); SnapshotHeader header = reader.header();
         String own = header.membership().membership().features().name();
         if (expectedId != 0 && !own.equals(name)) {
             throw new IOException("it is an export of "
                     + (own.isEmpty() ? "a group without a name" : CallerNames.quoted(own)) + ", not of "
                     + CallerNames.quoted(name) + "; restore it under a free name");
         }
-        return GroupUid.ofImport(header.groupId(), header.groupUid(), header.index(), header.term());
+        return GroupUid.ofImport(header.groupUid(), header.index(), file.length(), reader.declaredChecksum());
     }
 
     CompletableFuture<Long> start() {
@@ -92,7 +92,7 @@ public final class RestoreCall {
     private boolean open() throws IOException {
         StoredFile opened = FileSnapshotStorage.openFile(file);
         source = opened;
-        fingerprint = fingerprint(new SnapshotReader(opened).header(), name, expectedId);
+        fingerprint = fingerprint(opened, name, expectedId);
         groupId = RestoredIds.of(groupId, name, expectedId, fingerprint);
         return true;
     }

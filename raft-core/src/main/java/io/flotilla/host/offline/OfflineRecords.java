@@ -48,6 +48,11 @@ public record OfflineRecords(StoredHost host) {
                 .or(() -> storeDamage(groupId));
     }
 
+    /** Whether the last consistency check has found that the replica differs from its group. */
+    public boolean differs(long groupId) {
+        return firstMark(groupId, RecordKeys.differsKey(groupId)).isPresent();
+    }
+
     private Optional<String> storeDamage(long groupId) {
         ReplicaDirectory directory = host.directoryOf(
                 new ReplicaKey(groupId, host.groupRecord(groupId).replicaId()));

@@ -83,7 +83,7 @@ final class UploadImport {
         NameServices.Restore restore = call.restore();
         try (StoredFile opened = file.opener().open()) {
             RestoreCall.fingerprint(
-                    new SnapshotReader(opened).header(), restore.group().name(), restore.expectedId());
+                    opened, restore.group().name(), restore.expectedId());
         } catch (IOException e) {
             throw new FlotillaException.BadSnapshot(String.valueOf(e.getMessage()), e);
         }

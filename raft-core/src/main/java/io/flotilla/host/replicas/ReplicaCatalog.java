@@ -388,6 +388,8 @@ public final class ReplicaCatalog {
         version++;
     }
 
+    public synchronized boolean hasTombstones() { return !removedUids.isEmpty(); }
+
     /** Whether this host has no replica and no tombstone. */
     public synchronized boolean isEmpty() {
         return entries.isEmpty() && removedUids.isEmpty();
