@@ -220,8 +220,9 @@ public final class HostEvents implements GroupEvents {
         }
         Boolean known = hadRun;
         if (known == null) {
-            known = catalog.join().hasTombstones() || catalog.join().all().stream()
-                    .anyMatch(entry -> RecordedProgress.of(entry, null).hasRun(() -> isImported(entry.group)));
+            known = catalog.join().hasTombstones()
+                    || catalog.join().all().stream()
+                            .anyMatch(entry -> RecordedProgress.of(entry, null).hasRun(() -> isImported(entry.group)));
             hadRun = known;
         }
         return !known;

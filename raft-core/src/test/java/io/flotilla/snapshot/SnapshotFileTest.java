@@ -3,6 +3,7 @@ package io.flotilla.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import io.flotilla.host.names.RestoreCall;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.Membership;
@@ -60,6 +61,23 @@ class SnapshotFileTest {
             file.commit();
         }
         return state;
+    }
+
+    @Test
+    void restoreTellsApartFilesThatDifferOnlyInTheirState() throws IOException {
+        assertThat(fingerprintOf(100)).isEqualTo(fingerprintOf(100)).isNotEqualTo(fingerprintOf(250));
+    }
+
+    private long fingerprintOf(int state) throws IOException {
+        Path path = directory.resolve("export");
+        try (var out = Files.newOutputStream(path)) {
+            SnapshotWriter writer = new SnapshotWriter(out, HEADER);
+            writer.write(state);
+            writer.finish();
+        }
+        try (StoredFile file = FileSnapshotStorage.openFile(path)) {
+            return RestoreCall.fingerprint(file, "acme", 0);
+        }
     }
 
     @Test

@@ -1,11 +1,11 @@
 package io.flotilla.server;
-import java.util.Comparator;
 
 import static io.flotilla.server.StoredCopy.BY_LOG;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.server.RecoveryPlan.Step;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -87,7 +87,9 @@ final class GroupRecovery {
     }
 
     private Optional<StoredCopy> newestUsable() {
-        return copies.stream().filter(StoredCopy::isUsable).max(Comparator.comparing((StoredCopy copy) -> !copy.differs()).thenComparing(BY_LOG));
+        return copies.stream()
+                .filter(StoredCopy::isUsable)
+                .max(Comparator.comparing((StoredCopy copy) -> !copy.differs()).thenComparing(BY_LOG));
     }
 
     /**
@@ -166,8 +168,10 @@ final class GroupRecovery {
         if (chosen.missedRecovery() && !found.isSplit()) {
             notes.add(chosen.server() + " has missed a recovery, so it lacks any writes since then");
         }
-        if (step == Step.REPAIR && chosen.differs()) { notes.add("the state of " + chosen.server() + " has differed from that of a majority, and may be wrong"); }
- if (chosen.owner().disabled()) {
+        if (step == Step.REPAIR && chosen.differs()) {
+            notes.add("the state of " + chosen.server() + " has differed from that of a majority, and may be wrong");
+        }
+        if (chosen.owner().disabled()) {
             notes.add(chosen.server() + " was rolled back, so it lacks any writes since then");
         }
         for (StoredCopy copy : all) {

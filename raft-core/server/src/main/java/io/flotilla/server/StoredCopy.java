@@ -27,9 +27,12 @@ record StoredCopy(Inspection owner, Inspection.Replica log, boolean missedRecove
     }
 
     boolean isUsable() {
-        return flaw().isEmpty() || differs(); }
+        return flaw().isEmpty() || differs();
+    }
 
-    boolean differs() { return flaw().equals(DIFFERS); }
+    boolean differs() {
+        return flaw().equals(DIFFERS);
+    }
 
     /** Whether the replica may keep its membership. A server that was rolled back may have lost votes and entries. */
     boolean mayStay() {

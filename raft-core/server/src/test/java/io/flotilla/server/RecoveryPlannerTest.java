@@ -61,6 +61,21 @@ class RecoveryPlannerTest {
     }
 
     @Test
+    void copyThatDiffersIsTheLastChoice() {
+        Inspection.Replica log = log("d", 3, 10, "abcde");
+        Inspection.Replica marked = new Inspection.Replica(
+                1, 3, 10, 1, log.members(), "", 'd', 7, 0, log.quorums(), false, false, StoredCopy.DIFFERS);
+
+        RecoveryPlan.Group withSound = decide(marked, log("e", 3, 9, "abcde"));
+        assertDecision(withSound, Step.REPAIR, "e", "d");
+        assertThat(withSound.note()).contains("the newer log of d is given up: its state differs");
+        RecoveryPlan.Group alone =
+                plan(List.of(server("d", CLUSTER, marked))).groups().getFirst();
+        assertDecision(alone, Step.REPAIR, "d");
+        assertThat(alone.note()).contains("may be wrong");
+    }
+
+    @Test
     void jointConsensusNeedsBothMajorities() {
         assertDecision(decide(log("d", 3, 9, "ade", "abd"), log("e", 3, 8, "ade", "abd")), Step.REPAIR, "d", "e");
     }

@@ -63,7 +63,9 @@ public final class RestoreCall {
      *
      * @throws IOException if it must not replace the group that has this name
      */
-    public static long fingerprint(StoredFile file, String name, long expectedId) throws IOException { SnapshotReader reader = new SnapshotReader(file); SnapshotHeader header = reader.header();
+    public static long fingerprint(StoredFile file, String name, long expectedId) throws IOException {
+        SnapshotReader reader = new SnapshotReader(file);
+        SnapshotHeader header = reader.header();
         String own = header.membership().membership().features().name();
         if (expectedId != 0 && !own.equals(name)) {
             throw new IOException("it is an export of "

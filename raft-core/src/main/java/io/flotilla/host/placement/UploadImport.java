@@ -15,7 +15,6 @@ import io.flotilla.model.Membership;
 import io.flotilla.model.internal.MembershipEdit;
 import io.flotilla.request.Futures;
 import io.flotilla.snapshot.SnapshotMeter;
-import io.flotilla.snapshot.SnapshotReader;
 import io.flotilla.spi.SnapshotStorage.StoredFile;
 import java.io.IOException;
 import java.time.Duration;
@@ -82,8 +81,7 @@ final class UploadImport {
     private void verify(SnapshotImport.Source file) {
         NameServices.Restore restore = call.restore();
         try (StoredFile opened = file.opener().open()) {
-            RestoreCall.fingerprint(
-                    opened, restore.group().name(), restore.expectedId());
+            RestoreCall.fingerprint(opened, restore.group().name(), restore.expectedId());
         } catch (IOException e) {
             throw new FlotillaException.BadSnapshot(String.valueOf(e.getMessage()), e);
         }

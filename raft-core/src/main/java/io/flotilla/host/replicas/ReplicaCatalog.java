@@ -388,7 +388,9 @@ public final class ReplicaCatalog {
         version++;
     }
 
-    public synchronized boolean hasTombstones() { return !removedUids.isEmpty(); }
+    public synchronized boolean hasTombstones() {
+        return !removedUids.isEmpty();
+    }
 
     /** Whether this host has no replica and no tombstone. */
     public synchronized boolean isEmpty() {

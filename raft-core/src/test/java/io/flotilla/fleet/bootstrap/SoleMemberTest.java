@@ -95,6 +95,21 @@ class SoleMemberTest {
     }
 
     @Test
+    void storeWhoseOnlyGroupWasDestroyedIsNotNew() {
+        Fleet fleet = Fleet.unstarted(1, 0, false);
+        NodeHost host = fleet.stage.start("h1");
+        fleet.bootstrapAlone("h1", 1, () -> host.startReplica(alone(1), CounterMachine.factory()));
+        fleet.await(host.groups().destroy(1, TIMEOUT));
+        fleet.stage.runFor(2_000);
+        fleet.stage.crash("h1");
+
+        NodeHost again = fleet.stage.start("h1");
+        again.startReplica(alone(2), CounterMachine.factory());
+
+        fleet.await(again.ready(2, TIMEOUT));
+    }
+
+    @Test
     void newStoreStartsOnceItsPeersAreUnlistedAndThenWaitsNoMore() {
         Fleet fleet = Fleet.unstarted(1, 0, false);
         NodeHost host = fleet.stage.start("h1");
