@@ -3,7 +3,6 @@ package io.flotilla.entities;
 import io.flotilla.json.JsonCodecException;
 import io.flotilla.json.internal.EntityJson;
 import io.flotilla.shards.EventSink;
-import io.flotilla.shards.format.EachEvent;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -23,13 +22,10 @@ public record EmittedEvent(io.flotilla.shards.Event raw) {
         void accept(EmittedEvent event) throws Exception;
     }
 
-    /**
-     * As {@link EventSink#forEach}. As a service's own sink, it gets only the events that this build declares. Another
-     * one waits for a build that does.
-     */
+    /** As {@link EventSink#forEach}. */
     public static EventSink sink(Handler handler) {
         Objects.requireNonNull(handler, "handler");
-        return new EachEvent(event -> handler.accept(new EmittedEvent(event)), true);
+        return EventSink.forEach(event -> handler.accept(new EmittedEvent(event)));
     }
 
     /** Returns the kind of the entity that has emitted the event. */

@@ -11,6 +11,8 @@ import java.util.concurrent.CompletionStage;
  * <p>It runs on threads of its own, may block, and delays no command. Calls for different keys can overlap, so it
  * must be thread safe. If a call fails or exceeds {@link ShardService.Builder#sinkTimeout}, its events are delivered
  * again after a pause, in smaller batches. An event that keeps failing holds back only the later events of its key.
+ *
+ * <p>A sink of entities gets only the events that its build declares. Any other waits for a build that does.
  */
 @FunctionalInterface
 public interface EventSink {

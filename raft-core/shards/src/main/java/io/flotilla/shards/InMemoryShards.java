@@ -6,7 +6,6 @@ import io.flotilla.shards.client.Sender;
 import io.flotilla.shards.client.ShardCalls;
 import io.flotilla.shards.events.HandlerSink;
 import io.flotilla.shards.format.Delivery;
-import io.flotilla.shards.format.EachEvent;
 import io.flotilla.shards.format.Envelope;
 import io.flotilla.shards.format.Failures;
 import io.flotilla.shards.format.Opcode;
@@ -45,6 +44,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
@@ -287,7 +287,7 @@ public final class InMemoryShards {
     /** Returns the undelivered events in order, which then count as delivered. */
     public List<Event> takeEvents() {
         List<Event> events = new ArrayList<>();
-        deliverTo(EventSink.forEach(events::add));
+        deliverBatches(EventSink.forEach(events::add), event -> "");
         return events;
     }
 
@@ -302,17 +302,21 @@ public final class InMemoryShards {
     public void deliverTo(EventSink sink) {
         if (sink instanceof HandlerSink handlers) {
             runHandlers(handlers.routesFor(application));
-            return;
+        } else {
+            deliverBatches(
+                    sink,
+                    event -> application instanceof LeaderMachine entities
+                            ? entities.obstacleOf(event, names -> false)
+                            : "");
         }
+    }
+
+    private void deliverBatches(EventSink sink, Function<Event, String> obstacles) {
         for (EventTable.Page page = nextEvents(); !page.events().isEmpty(); page = nextEvents()) {
-            if (sink instanceof EachEvent each
-                    && each.isForEntities()
-                    && application instanceof LeaderMachine entities) {
-                for (Event event : page.events()) {
-                    String obstacle = entities.obstacleOf(event, names -> false);
-                    if (!obstacle.isEmpty()) {
-                        throw new CompletionException(new FlotillaException.Unsupported(obstacle));
-                    }
+            for (Event event : page.events()) {
+                String obstacle = obstacles.apply(event);
+                if (!obstacle.isEmpty()) {
+                    throw new CompletionException(new FlotillaException.Unsupported(obstacle));
                 }
             }
             try {

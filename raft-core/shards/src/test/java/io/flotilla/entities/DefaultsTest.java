@@ -1,6 +1,7 @@
 package io.flotilla.entities;
 
 import static io.flotilla.entities.Builds.assertFails;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -119,6 +120,8 @@ class DefaultsTest {
         service.deploy(new Before());
         assertThatThrownBy(() -> service.memory.deliverTo(EmittedEvent.sink(event -> delivered.add("older"))))
                 .hasMessageContainingAll("account/Blocked", "flotilla events --skip");
+        assertThatThrownBy(() -> service.memory.deliverTo(batch -> completedFuture(delivered.add("batch"))))
+                .hasMessageContaining("account/Blocked");
         service.deploy(after);
         service.memory.deliverTo(EmittedEvent.sink(event -> delivered.add("newer")));
         assertThat(delivered).containsExactly("newer");

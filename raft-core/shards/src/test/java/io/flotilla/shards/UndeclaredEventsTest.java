@@ -21,6 +21,8 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A plain sink after a rollback, while the newer build's events are pending. */
 @Tag("slow")
@@ -53,14 +55,17 @@ class UndeclaredEventsTest extends ShardFaults {
 
     private final List<String> delivered = new ArrayList<>();
     private boolean sinkIsDown = true;
+    private boolean takesBatches;
 
     @AfterEach
     void close() {
         cluster.close();
     }
 
-    @Test
-    void waitingEventsDoNotDelayThoseOfOtherKeys() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void waitingEventsDoNotDelayThoseOfOtherKeys(boolean inBatches) {
+        takesBatches = inBatches;
         EntityClient<Older> cards = rollBackWith(WAITING_KEYS);
         cluster.await(cards.call("other", new Pay()));
         cluster.stage.runFor(10_000);
@@ -116,12 +121,13 @@ class UndeclaredEventsTest extends ShardFaults {
     private EntityClient<Older> rollBackWith(int waitingKeys) {
         cluster = new ShardStage(1, 1);
         cluster.machinesOf = id -> Entities.of(new Newer()).get();
-        cluster.sink = EmittedEvent.sink(event -> {
+        EventSink sink = EmittedEvent.sink(event -> {
             if (sinkIsDown) {
                 throw new IOException("the broker is down");
             }
             delivered.add(event.entityId());
         });
+        cluster.sink = takesBatches ? sink::deliver : sink;
         cluster.bootstrap();
         EntityClient<Older> cards = EntityClient.of(Shards.of(cluster.client("web"), cluster.scheduler), Older.class);
         for (int i = 0; i < waitingKeys; i++) {

@@ -10,14 +10,8 @@ import java.util.concurrent.CompletionStage;
 /**
  * The result of {@link EventSink#forEach}. The relay calls its handler directly, and so learns how far a batch has
  * come.
- *
- * @param isForEntities whether it may get only the events that the build knows
  */
-public record EachEvent(EventSink.Handler handler, boolean isForEntities) implements EventSink {
-    public EachEvent(EventSink.Handler handler) {
-        this(handler, false);
-    }
-
+public record EachEvent(EventSink.Handler handler) implements EventSink {
     @Override
     public CompletionStage<?> deliver(EventBatch batch) throws Exception {
         for (Event event : batch.events()) {
