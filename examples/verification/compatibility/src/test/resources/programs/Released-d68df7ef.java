@@ -178,7 +178,7 @@ public class Released {
         Profile on(SignUp signUp, Context<Profile> customer) { throw new Rejected("closed"); }
         Profile on(Touch touch, Context<Profile> customer) {
             customer.put(PHONES, "home", new Phone(customer.get(PHONES, "home").orElseThrow().number + "0"));
-            customer.cancelTimer(Nudge.class);
+            customer.cancelTimer("", Nudge.class);
             return customer.set(new Profile("e", customer.state().address, customer.state().level, customer.state().reminders.stream().sorted().toList()));
         }
         void on(Nudge nudge, Context<Profile> customer) {

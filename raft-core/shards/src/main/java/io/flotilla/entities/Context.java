@@ -72,8 +72,17 @@ public interface Context<S extends Record> extends View<S> {
      */
     void setTimer(String name, Message message, Duration delay);
 
-    /** Cancels the timer with this record, if there is one. */
+    /**
+     * Cancels the timer with this record, if there is one.
+     *
+     * @throws IllegalArgumentException if the record has fields, because such a timer has a name
+     */
     default void cancelTimer(Class<? extends Message> type) {
+        if (type.isRecord() && type.getRecordComponents().length > 0) {
+            throw new IllegalArgumentException("the timer " + type.getSimpleName()
+                    + " has fields, so only its name can cancel it; call cancelTimer(name, " + type.getSimpleName()
+                    + ".class) with the name that setTimer was given");
+        }
         cancelTimer("", type);
     }
 

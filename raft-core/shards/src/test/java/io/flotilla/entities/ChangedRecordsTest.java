@@ -95,8 +95,8 @@ class ChangedRecordsTest {
         }
 
         void on(Cancel cancel, Context<State> order) {
-            order.cancelTimer(Expire.class);
-            order.cancelTimer(Remind.class);
+            order.cancelTimer("", Expire.class);
+            order.cancelTimer("", Remind.class);
         }
 
         void on(Expire expire, Context<State> order) {

@@ -41,6 +41,8 @@ class DefaultsTest {
 
         record Hold(String seat, boolean named) implements Command<Void> {}
 
+        record Pay(String seat, boolean named) implements Command<Void> {}
+
         record Expire(String seat) implements Message {}
 
         final List<String> expired = new ArrayList<>();
@@ -68,6 +70,14 @@ class DefaultsTest {
                 account.setTimer(hold.seat, new Expire(hold.seat), Duration.ofSeconds(1));
             } else {
                 account.setTimer(new Expire(hold.seat), Duration.ofSeconds(1));
+            }
+        }
+
+        void on(Pay pay, Context<State> account) {
+            if (pay.named) {
+                account.cancelTimer(pay.seat, Expire.class);
+            } else {
+                account.cancelTimer(Expire.class);
             }
         }
 
@@ -100,6 +110,19 @@ class DefaultsTest {
         accounts.call("a", new After.Hold("1B", true)).join();
         service.memory.advance(Duration.ofSeconds(2));
         assertThat(after.expired).containsExactlyInAnyOrder("1A", "1B");
+    }
+
+    @Test
+    void timerWithFieldsIsCancelledOnlyByItsName() {
+        service.deploy(after);
+        accounts.call("a", new After.Hold("1A", true)).join();
+
+        assertFails(accounts.call("a", new After.Pay("1A", false)), FlotillaException.CallFailed.class)
+                .hasMessageContaining("cancelTimer(name, Expire.class)");
+        accounts.call("a", new After.Pay("1A", true)).join();
+
+        service.memory.advance(Duration.ofSeconds(2));
+        assertThat(after.expired).isEmpty();
     }
 
     @Test
