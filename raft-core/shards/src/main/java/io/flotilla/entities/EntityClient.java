@@ -128,7 +128,7 @@ public final class EntityClient<E extends Entity<?>> {
                         Failures.requireNone(this.<R>decode(query.getClass(), page), "Shards.findReportingFailures")));
     }
 
-    /** As {@link #load(Stream, int, BiConsumer)}. It counts rejected commands as applied, and logs their number. */
+    /** As {@link #load(Stream, int, BiConsumer)}. It logs the codes of the rejections. */
     public <C extends Command<?>> LoadReport<C> load(Stream<KeyedCommand<C>> commands, int window) {
         Map<String, Long> rejections = new TreeMap<>();
         LoadReport<C> report = load(commands, window, (command, rejection) -> {
@@ -149,8 +149,7 @@ public final class EntityClient<E extends Entity<?>> {
      * TypedShards#proposeAll(Iterable, int, Duration, BiConsumer)} apply. Answers are dropped. The caller closes the
      * stream.
      *
-     * @param onRejected gets each rejected command, on the calling thread. A rejection is a result, so the report
-     *     counts it as applied
+     * @param onRejected gets each rejected command, on the calling thread. A rejection is a result, and no failure
      * @throws LoadFailedException with the report, if a command has no result
      */
     public <C extends Command<?>> LoadReport<C> load(
@@ -161,21 +160,23 @@ public final class EntityClient<E extends Entity<?>> {
         Codec<KeyedCommand<C>> inputs = new LoadCodec<>(input -> encodeFor(input.key(), input.command()), null);
         Codec<Optional<FlotillaException.Rejected>> results = new LoadCodec<>(any -> new byte[0], Optional.empty());
         try {
-            long applied = TypedShards.of(shards, new GroupCodec<>(inputs, inputs, results))
+            LoadReport<?> report = TypedShards.of(shards, new GroupCodec<>(inputs, inputs, results))
                     .loadingRejectionsAs(Optional::of)
                     .proposeAll(
                             commands.map(each -> new KeyedCommand<>(kind.qualify(each.key()), each.requestId(), each)),
                             window,
                             timeout,
-                            (sent, rejection) -> rejection.ifPresent(each -> onRejected.accept(sent.command(), each)))
-                    .applied();
-            return new LoadReport<>(applied, List.of(), true);
+                            (sent, rejection) -> rejection.ifPresent(each -> onRejected.accept(sent.command(), each)));
+            return ofInputs(report);
         } catch (LoadFailedException e) {
-            List<LoadReport.Failure<C>> failures =
-                    e.report().failures().stream().map(EntityClient::<C>ofInput).toList();
-            throw new LoadFailedException(
-                    new LoadReport<>(e.report().applied(), failures, e.report().complete()));
+            throw new LoadFailedException(ofInputs(e.report()));
         }
+    }
+
+    private static <C> LoadReport<C> ofInputs(LoadReport<?> report) {
+        List<LoadReport.Failure<C>> failures =
+                report.failures().stream().map(EntityClient::<C>ofInput).toList();
+        return new LoadReport<>(report.applied(), report.rejected(), failures, report.complete());
     }
 
     @SuppressWarnings("unchecked") // the load has sent each input as its command

@@ -22,10 +22,10 @@ public final class LoadFailedException extends RuntimeException {
 
     private static String describe(LoadReport<?> report) {
         LoadReport.Failure<?> first = report.failures().get(0);
-        return "the load has applied " + report.applied() + " commands, but "
+        long taken = report.applied() + report.rejected() + report.failures().size();
+        return "the load has read " + taken + " commands and applied " + report.applied() + ", but "
                 + report.failures().size()
-                + " have no result" + (report.complete() ? "" : ", and the rest of its input was not read")
-                + "; correct the cause, and repeat it with the same request ids. The first has the index "
+                + " have no result; correct the cause, and repeat it with the same request ids. The first has the index "
                 + first.index() + ": " + first.cause().getMessage();
     }
 }

@@ -16,6 +16,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -55,8 +56,8 @@ public final class TypedShards<C, Q, R> {
     }
 
     /**
-     * Returns a client whose bulk loads turn an entity's rejection into a result. They then neither count it as a
-     * failure, nor hold back the later commands of its key.
+     * Returns a client whose bulk loads turn an entity's rejection into a result. They then count it as {@linkplain
+     * LoadReport#rejected rejected}, and do not hold back the later commands of its key.
      */
     public TypedShards<C, Q, R> loadingRejectionsAs(Function<FlotillaException.Rejected, R> result) {
         return new TypedShards<>(shards, codec, result);
@@ -167,19 +168,22 @@ public final class TypedShards<C, Q, R> {
             Duration timeout,
             BiConsumer<? super KeyedCommand<C>, ? super R> onResult) {
         Shards loading = shards.forLoads();
+        AtomicLong rejected = new AtomicLong();
         BulkLoad<C, R> load = new BulkLoad<>(
                 commands,
                 window,
                 timeout,
                 shards.scheduler(),
                 shards.loadShare(),
-                each -> request(loading, each.key(), each.requestId(), each.command()),
+                each -> request(loading, each, rejected),
                 Objects.requireNonNull(onResult, "onResult"));
         boolean running = true;
         while (running) {
             running = Failures.await(load.advance());
         }
-        LoadReport<C> report = load.report();
+        LoadReport<C> all = load.report();
+        LoadReport<C> report =
+                new LoadReport<>(all.applied() - rejected.get(), rejected.get(), all.failures(), all.complete());
         if (!report.failures().isEmpty()) {
             throw new LoadFailedException(report);
         }
@@ -207,25 +211,31 @@ public final class TypedShards<C, Q, R> {
                 this::decodeResult);
     }
 
-    private BulkLoad.Request<R> request(Shards loading, String key, @Nullable String requestId, C command) {
+    private BulkLoad.Request<R> request(Shards loading, KeyedCommand<C> input, AtomicLong rejected) {
         try {
-            byte[] routingKey = keyOf(key);
-            byte[] payload = encode(codec.commands(), command);
-            int version = versionOf(command);
+            byte[] routingKey = keyOf(input.key());
+            byte[] payload = encode(codec.commands(), input.command());
+            int version = versionOf(input.command());
             return new BulkLoad.Request<>(
                     RowKeys.hash(routingKey),
                     (long) routingKey.length + payload.length + CALL_OVERHEAD_BYTES,
-                    left -> Failures.checked(() -> loading.propose(routingKey, requestId, version, payload, left))
+                    left -> Failures.checked(
+                                    () -> loading.propose(routingKey, input.requestId(), version, payload, left))
                             .thenApply(this::decodeResult)
-                            .exceptionallyCompose(this::recover));
+                            .exceptionallyCompose(failure -> recover(failure, rejected)));
         } catch (FlotillaException e) {
             return new BulkLoad.Request<>(0, 0, left -> CompletableFuture.failedFuture(e));
         }
     }
 
-    private CompletableFuture<R> recover(Throwable failure) {
+    private CompletableFuture<R> recover(Throwable failure, AtomicLong rejected) {
         return Failures.cause(failure) instanceof FlotillaException.Rejected rejection
-                ? CompletableFuture.completedFuture(rejection).thenApply(rejections)
+                ? CompletableFuture.completedFuture(rejection)
+                        .thenApply(rejections)
+                        .thenApply(result -> {
+                            rejected.incrementAndGet();
+                            return result;
+                        })
                 : CompletableFuture.failedFuture(failure);
     }
 

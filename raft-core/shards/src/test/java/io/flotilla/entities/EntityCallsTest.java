@@ -347,11 +347,15 @@ class EntityCallsTest {
                                 (command, rejection) -> rejected.add(command.key() + " " + rejection.code())))
                 .report();
 
-        assertThat(report.applied()).isEqualTo(4);
+        assertThat(report.applied()).isEqualTo(3);
+        assertThat(report.rejected()).isOne();
+        assertThat(report.complete()).isFalse();
         assertThat(report.failures())
                 .singleElement()
                 .matches(failure -> failure.command().key().isEmpty());
         assertThat(rejected).containsExactly("a exists");
+        assertThat(boxes.load(Stream.of(new KeyedCommand<>("a", new Box.Run(1))), 4))
+                .isEqualTo(new LoadReport<>(0, 1, List.of(), true));
         assertThat(boxes.search("all", Box.Get.class)
                         .descending()
                         .run(new Box.Get())

@@ -68,7 +68,7 @@ class BulkLoadTest {
 
         assertThat(results).containsExactly("a", "a", "ac");
         assertThat(report.applied()).isEqualTo(3);
-        assertThat(report.complete()).isTrue();
+        assertThat(report.complete()).isFalse();
         assertThat(report.failures())
                 .allMatch(failure -> failure.cause() instanceof FlotillaException.InvalidRequest)
                 .extracting(LoadReport.Failure::index)

@@ -270,8 +270,8 @@ final class Workload {
         drive(load, report -> {
             loads++;
             endFailedAppends(report, ends);
-            if ((report.applied() + report.failures().size() == commands.size()) != report.complete()
-                    || (!report.complete() && !hasOutage(report))
+            if ((report.applied() == commands.size()) != report.complete()
+                    || (report.applied() + report.failures().size() != commands.size() && !hasOutage(report))
                     || !ends.values().stream().allMatch(CompletableFuture::isDone)) {
                 violations.add(ONE_LOAD + ", but ends with " + report);
             }

@@ -161,10 +161,9 @@ class Routes {
                 })
                 .map(text -> decode(text, reader.getLineNumber()))
                 .map(line -> new KeyedCommand<>(line.id(), requestId, line.order()));
-        AtomicLong rejected = new AtomicLong();
         LoadReport<?> report;
         try {
-            report = orders.load(rows, 256, (row, rejection) -> rejected.incrementAndGet());
+            report = orders.load(rows, 256);
         } catch (LoadFailedException e) {
             report = e.report();
         }
@@ -179,7 +178,7 @@ class Routes {
                                                 .floorEntry(failure.index())
                                                 .getValue()))
                 .toList();
-        return new Loaded(report.applied() - rejected.get(), rejected.get(), failures, report.complete());
+        return new Loaded(report.applied(), report.rejected(), failures, report.complete());
     }
 
     @ExceptionHandler(FlotillaException.Rejected.class)

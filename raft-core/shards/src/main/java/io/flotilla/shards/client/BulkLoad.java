@@ -148,7 +148,7 @@ public final class BulkLoad<C, R> {
     /** Call it when the load has ended. */
     public LoadReport<C> report() {
         failures.sort(Comparator.comparingLong(LoadReport.Failure::index));
-        return new LoadReport<>(applied, failures, !isStopped() || !input.hasNext());
+        return new LoadReport<>(applied, failures, failures.isEmpty()); // only failures stop a load
     }
 
     private long inWindow() {
