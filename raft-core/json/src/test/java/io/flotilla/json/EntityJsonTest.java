@@ -11,7 +11,10 @@ import java.util.Currency;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.annotation.Hidden;
 
 class EntityJsonTest {
@@ -21,6 +24,8 @@ class EntityJsonTest {
 
     record Price(
             Currency currency, ZonedDateTime at, Optional<Integer> discount, Map<String, Long> parts, double rate) {}
+
+    record Charge(long cents, boolean taxed, @Nullable Long tip) {}
 
     record Clash(@StoredAs("b") int a, int b) {}
 
@@ -37,6 +42,18 @@ class EntityJsonTest {
         assertThat(JsonCodecs.of(Card.class).encode(new Card("1")))
                 .asString(UTF_8)
                 .contains("number");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"cents", "taxed"})
+    void nullForAPrimitiveIsRefusedOnlyInACall(String field) {
+        JsonCodec<Object> calls = EntityJson.requests("a call", List.of(Charge.class));
+        String fields = "{\"" + field + "\":null}";
+
+        assertThatThrownBy(() -> calls.decode(("{\"Charge\":" + fields + "}").getBytes(UTF_8)))
+                .hasMessageContainingAll("/Charge/" + field, "cannot be null");
+        assertThat(calls.decode("{\"Charge\":{\"tip\":null}}".getBytes(UTF_8))).isEqualTo(new Charge(0, false, null));
+        assertThat(new RowJson<>(Charge.class).decode(fields.getBytes(UTF_8))).isEqualTo(new Charge(0, false, null));
     }
 
     @Test

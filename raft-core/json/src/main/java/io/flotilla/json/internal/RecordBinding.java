@@ -139,8 +139,7 @@ final class RecordBinding implements Binding {
             } else {
                 seen[field.position] = true;
                 present++;
-                arguments[field.position] =
-                        in.nextToken() == JsonToken.VALUE_NULL ? null : field.binding.read(in, ignoresUnknownFields);
+                arguments[field.position] = readValue(field, in, ignoresUnknownFields);
             }
         }
         Object source = present < arguments.length ? initial.get() : null;
@@ -162,6 +161,18 @@ final class RecordBinding implements Binding {
             requireWritten(record, seen);
         }
         return record;
+    }
+
+    private @Nullable Object readValue(Field field, JsonParser in, boolean ignoresUnknownFields) throws IOException {
+        if (in.nextToken() != JsonToken.VALUE_NULL) {
+            return field.binding.read(in, ignoresUnknownFields);
+        }
+        // JavaScript writes null for a number that it could not parse. Stored values are read as they always were.
+        if (defaults == Rules.Defaults.IGNORED && field.accessor.getReturnType().isPrimitive()) {
+            throw new Refusal("the " + field.accessor.getReturnType() + " " + field.name
+                    + " cannot be null; give it a value, or leave it out");
+        }
+        return null;
     }
 
     /** Checks the constructed record and not the input, because a constructor can turn a value into the default. */

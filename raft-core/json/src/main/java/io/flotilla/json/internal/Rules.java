@@ -24,7 +24,10 @@ public record Rules(int bytes, int depth, int numberChars, Defaults defaults, bo
         /** It is not written, and the input must leave it out. */
         REFUSED,
         OMITTED,
-        /** It is not written, and an unknown field may be null. Its 0 or false could be a value, as for a wrapper. */
+        /**
+         * It is not written, and an unknown field may be null. Its 0 or false could be a value, as for a wrapper. A
+         * primitive may not be null.
+         */
         IGNORED,
         WRITTEN
     }
