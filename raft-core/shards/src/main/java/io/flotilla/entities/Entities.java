@@ -1,5 +1,6 @@
 package io.flotilla.entities;
 
+import io.flotilla.json.internal.EntityJson;
 import io.flotilla.shards.PartitionMachine;
 import java.util.Collection;
 import java.util.List;
@@ -77,6 +78,21 @@ public final class Entities implements Supplier<PartitionMachine> {
                 .map(line -> line.substring(0, line.length() - LIST.length()))
                 .sorted()
                 .toList();
+    }
+
+    /**
+     * Returns the sorted names of the fields in the {@link #schema} to which {@link Entity#initialState} gives another
+     * value than their default.
+     */
+    public List<String> schemaInitialFields() {
+        Set<String> names = new TreeSet<>();
+        kinds.forEach((name, each) -> {
+            Object initial = EntityMachine.Served.initialFields(each.kind(), each.entity());
+            if (initial != null) {
+                EntityJson.describeWritten(name + " state", initial, names);
+            }
+        });
+        return List.copyOf(names);
     }
 
     private Set<String> describe() {

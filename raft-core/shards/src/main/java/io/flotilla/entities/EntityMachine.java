@@ -34,7 +34,7 @@ final class EntityMachine implements LeaderMachine {
 
         /** An entity that rejects the ids without a state has no initial values. */
         @SuppressWarnings("unchecked") // the model has this entity's state
-        private static @Nullable Object initialFields(KindModel kind, Entity<?> entity) {
+        static @Nullable Object initialFields(KindModel kind, Entity<?> entity) {
             try {
                 Record given = entity.initialState();
                 return given == null ? null : ((RowJson<Record>) kind.state).copyOf(given);

@@ -99,6 +99,11 @@ public final class EntityJson {
         new Shapes(lines).add(path, type);
     }
 
+    /** Adds the path, as in {@link #describe}, of each field within a record that does not have its default. */
+    public static void describeWritten(String path, Object record, Collection<String> paths) {
+        new Shapes(paths).addWritten(path, record.getClass(), record, new Bindings(ANSWER));
+    }
+
     /** Whether a value of this type can have one of those records within it. */
     public static boolean mayContain(Type type, Set<Class<?>> records) {
         Shapes shapes = new Shapes(new ArrayList<>());

@@ -10,6 +10,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.RecordComponent;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -89,6 +90,14 @@ final class RecordBinding implements Binding {
                 }
             }
         }
+    }
+
+    /** The value of a field; null if it has its default. */
+    @Nullable
+    Object writtenValue(Object record, String name) {
+        Field field = Objects.requireNonNull(fields.get(name));
+        Object value = valueOf(field, record);
+        return field.isWritten(value) ? value : null;
     }
 
     Set<String> fieldNames() {

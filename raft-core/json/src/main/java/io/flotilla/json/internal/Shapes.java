@@ -44,6 +44,29 @@ final class Shapes {
         }
     }
 
+    /** Adds the path of each field within a value that does not have its default. */
+    void addWritten(String path, Type type, Object value, Bindings bindings) {
+        if (type instanceof ParameterizedType generic) {
+            Type[] arguments = generic.getActualTypeArguments();
+            Type last = arguments[arguments.length - 1];
+            switch (value) {
+                case Optional<?> one -> one.ifPresent(each -> addWritten(path, last, each, bindings));
+                case Map<?, ?> map -> map.values().forEach(each -> addWritten(path + "{}", last, each, bindings));
+                default -> ((Collection<?>) value).forEach(each -> addWritten(path + "[]", last, each, bindings));
+            }
+        } else if (value instanceof Record) {
+            String own = type.equals(value.getClass()) ? path : path + "." + StoredNames.of(value.getClass());
+            for (RecordComponent component : value.getClass().getRecordComponents()) {
+                String name = StoredNames.of(component);
+                Object written = bindings.ofRecord(value.getClass()).writtenValue(value, name);
+                if (written != null) {
+                    lines.add(own + "." + name);
+                    addWritten(own + "." + name, component.getGenericType(), written, bindings);
+                }
+            }
+        }
+    }
+
     boolean hasMet(Class<?> type) {
         return met.contains(type);
     }

@@ -26,6 +26,9 @@ public final class EntitySchema {
      * additions differ, or the file does not exist, the file is written. To accept an incompatible change, delete its
      * lines.
      *
+     * <p>A new field of a nested record must have its default in {@link io.flotilla.entities.Entity#initialState},
+     * because stored states read that default.
+     *
      * <p>A second file, whose name adds {@code .lists}, names the lists, if there are any. None may become a set. In
      * both files, a byte order mark, spaces around a line, blank lines and CRLF change nothing.
      *
@@ -45,12 +48,28 @@ public final class EntitySchema {
                         + "\nKeep a stored name with @StoredAs, or declare a removed field with @Removed. If no stored"
                         + " value, pending message, timer or client has it, delete its line from that file");
             }
+            checkInitialFields(entities.schemaInitialFields(), file, committed);
             checkLists(entities.schemaLists(), file.resolveSibling(file.getFileName() + ".lists"), committed, current);
             if (!committed.equals(current)) {
                 write(file, current);
             }
         } catch (IOException e) {
             throw new UncheckedIOException("cannot use the schema file " + file, e);
+        }
+    }
+
+    /** A nested record omits its defaults, so a stored one cannot tell an absent field from a zero. */
+    private static void checkInitialFields(List<String> fields, Path file, List<String> committed) {
+        List<String> ignored = fields.stream()
+                .filter(field -> field.indexOf('.', field.indexOf(' ')) < field.lastIndexOf('.'))
+                .filter(field -> committed.contains(field.substring(0, field.lastIndexOf('.')) + ": record"))
+                .filter(field -> committed.stream().noneMatch(line -> isAbout(line, field)))
+                .toList();
+        if (!ignored.isEmpty()) {
+            throw new AssertionError("initialState() gives a value to these new fields of nested records:\n  "
+                    + String.join("\n  ", ignored)
+                    + "\nStored states would read zero, false, empty or null instead. Put each field at the top of the"
+                    + " state. If no stored state has its record, delete the record's line from " + file);
         }
     }
 
@@ -91,8 +110,12 @@ public final class EntitySchema {
         return current.stream()
                 .filter(each -> each.endsWith(REMOVED))
                 .map(each -> each.substring(0, each.length() - REMOVED.length()))
-                .anyMatch(path -> line.length() > path.length()
-                        && line.startsWith(path)
-                        && ":.[{".indexOf(line.charAt(path.length())) >= 0);
+                .anyMatch(path -> isAbout(line, path));
+    }
+
+    private static boolean isAbout(String line, String path) {
+        return line.length() > path.length()
+                && line.startsWith(path)
+                && ":.[{".indexOf(line.charAt(path.length())) >= 0;
     }
 }

@@ -14,6 +14,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -77,6 +79,52 @@ class EntitySchemaTest {
     @Kind("basket")
     static final class WithSet extends Entity<WithSet.State> {
         record State(Set<String> items) {}
+    }
+
+    @Kind("account")
+    static final class Daily extends Entity<Daily.State> {
+        sealed interface Plan {}
+
+        record Limits(long daily) implements Plan {}
+
+        record State(Limits own, List<Limits> cards, Map<String, Limits> shops, Optional<Plan> plan) {}
+    }
+
+    @Kind("account")
+    static final class Monthly extends Entity<Monthly.State> {
+        sealed interface Plan {}
+
+        record Limits(long daily, long monthly) implements Plan {}
+
+        record State(Limits own, List<Limits> cards, Map<String, Limits> shops, Optional<Plan> plan, Limits added) {}
+
+        private final Limits old;
+
+        Monthly(long monthly) {
+            old = new Limits(100, monthly);
+        }
+
+        @Override
+        protected State initialState() {
+            return new State(old, List.of(old), Map.of("a", old), Optional.of(old), new Limits(1, 2));
+        }
+    }
+
+    @Test
+    void newNestedFieldMustHaveItsDefaultInTheInitialState(@TempDir Path directory) throws IOException {
+        Path file = directory.resolve("entities.schema");
+        EntitySchema.check(Entities.of(new Daily()), file);
+        String first = Files.readString(file);
+
+        assertThatThrownBy(() -> EntitySchema.check(Entities.of(new Monthly(1_000)), file))
+                .isInstanceOf(AssertionError.class)
+                .hasMessageContainingAll("own.monthly", "cards[].monthly", "shops{}.monthly", "plan.Limits.monthly")
+                .hasMessageContaining("top of the state")
+                .hasMessageNotContainingAny("daily", "added");
+        assertThat(file).hasContent(first);
+
+        EntitySchema.check(Entities.of(new Monthly(0)), file);
+        assertThat(Files.readAllLines(file)).contains("account state.own.monthly: long");
     }
 
     @Test
