@@ -57,7 +57,8 @@ final class TwoBuildsRun extends ShardFaults {
     TwoBuildsRun(long seed, boolean hidesNames) {
         random = new SplittableRandom(seed);
         cluster = new ShardStage(seed, GROUPS);
-        Change change = Change.values()[Math.floorMod(seed, Change.values().length)];
+        List<Change> changes = List.of(Change.values());
+        Change change = changes.get(Math.floorMod(seed, changes.size()));
         count("new names: " + change);
         cluster.machinesOf = id -> {
             PartitionMachine build = change.build(newerHosts.contains(id));
