@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
@@ -127,7 +128,11 @@ class UndeclaredEventsTest extends ShardFaults {
             }
             delivered.add(event.entityId());
         });
-        cluster.sink = takesBatches ? sink::deliver : sink;
+        EventSink ofBatches = batch -> {
+            CompletionStage<?> done = sink.deliver(batch); // the service sees only this wrapper
+            return done;
+        };
+        cluster.sink = takesBatches ? ofBatches : sink;
         cluster.bootstrap();
         EntityClient<Older> cards = EntityClient.of(Shards.of(cluster.client("web"), cluster.scheduler), Older.class);
         for (int i = 0; i < waitingKeys; i++) {
