@@ -1,6 +1,7 @@
 package io.flotilla.entities;
 
 import static io.flotilla.entities.Builds.assertFails;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -40,6 +41,8 @@ class DefaultsTest {
 
         record Hold(String seat, boolean named) implements Command<Void> {}
 
+        record Pay(String seat, boolean named) implements Command<Void> {}
+
         record Expire(String seat) implements Message {}
 
         final List<String> expired = new ArrayList<>();
@@ -67,6 +70,14 @@ class DefaultsTest {
                 account.setTimer(hold.seat, new Expire(hold.seat), Duration.ofSeconds(1));
             } else {
                 account.setTimer(new Expire(hold.seat), Duration.ofSeconds(1));
+            }
+        }
+
+        void on(Pay pay, Context<State> account) {
+            if (pay.named) {
+                account.cancelTimer(pay.seat, Expire.class);
+            } else {
+                account.cancelTimer(Expire.class);
             }
         }
 
@@ -102,6 +113,19 @@ class DefaultsTest {
     }
 
     @Test
+    void timerWithFieldsIsCancelledOnlyByItsName() {
+        service.deploy(after);
+        accounts.call("a", new After.Hold("1A", true)).join();
+
+        assertFails(accounts.call("a", new After.Pay("1A", false)), FlotillaException.CallFailed.class)
+                .hasMessageContaining("cancelTimer(name, Expire.class)");
+        accounts.call("a", new After.Pay("1A", true)).join();
+
+        service.memory.advance(Duration.ofSeconds(2));
+        assertThat(after.expired).isEmpty();
+    }
+
+    @Test
     void undeclaredEventFailsItsCall() {
         service.deploy(after);
 
@@ -119,6 +143,8 @@ class DefaultsTest {
         service.deploy(new Before());
         assertThatThrownBy(() -> service.memory.deliverTo(EmittedEvent.sink(event -> delivered.add("older"))))
                 .hasMessageContainingAll("account/Blocked", "flotilla events --skip");
+        assertThatThrownBy(() -> service.memory.deliverTo(batch -> completedFuture(delivered.add("batch"))))
+                .hasMessageContaining("account/Blocked");
         service.deploy(after);
         service.memory.deliverTo(EmittedEvent.sink(event -> delivered.add("newer")));
         assertThat(delivered).containsExactly("newer");
