@@ -381,9 +381,11 @@ public final class HostGroups implements Groups {
      * Records {@link GroupFeatures#RUNS}, so that no host of release 0.13 applies the group's later entries.
      * Idempotent; does not block.
      *
-     * @return false, without a change, if a member is known to run that release or to allow a rollback to it
+     * @param hosts those that must remain able to get a replica of the group
+     * @return false, without a change, if one of them or a member is known to run that release, or to allow a rollback
      */
-    public CompletableFuture<Boolean> excludeLastRelease(long groupId, Duration timeout) {
+    public CompletableFuture<Boolean> excludeLastRelease(long groupId, Collection<String> hosts, Duration timeout) {
+ if (hosts.stream().anyMatch(engine.network().incarnations()::lacksRuns)) { return CompletableFuture.completedFuture(false); }
         return useFeature(groupId, GroupCall.UseFeature.RUNS, 0, timeout)
                 .thenApply(done -> true)
                 .exceptionallyCompose(failure -> {

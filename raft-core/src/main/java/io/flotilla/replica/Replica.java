@@ -576,8 +576,8 @@ public final class Replica extends Scheduled {
     public void destroy() {
         if (!handle.isRemoved()) {
             failPending(new FlotillaException.GroupDestroyed(Outcome.UNKNOWN, key.groupId()));
-            disable(ProblemKind.REPLICA_FAILED, "its group was destroyed", null);
-            handle.publishDestruction();
+            handle.publishDestruction(); // first, so that no status sees a failed replica
+disable(ProblemKind.REPLICA_FAILED, "its group was destroyed", null);
             services.onRemoved(this);
         }
     }

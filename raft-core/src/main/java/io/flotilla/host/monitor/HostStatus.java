@@ -193,7 +193,7 @@ public record HostStatus(
                 problems.addAll(handle.problems());
             } else if (handle.status().isReady() && isCatchingUp(handle) && !elects) {
                 problems.add(ofReplica(ProblemKind.CATCHING_UP, handle, "is catching up after its start"));
-            } else if (unready.contains(handle.config().groupId()) && !handle.isStuck()) {
+            } else if (unready.contains(handle.config().groupId()) && !handle.isStuck() && !handle.isRemoved()) {
                 problems.add(ofReplica(ProblemKind.CATCHING_UP, handle, "is behind its group, and cannot serve yet"));
             }
             if (!handle.isRemoved() && !handle.status().hasFailed()) {

@@ -1,4 +1,5 @@
 package io.flotilla.host.replicas;
+import io.flotilla.model.GroupFeatures;
 
 import io.flotilla.Problem;
 import io.flotilla.ProblemKind;
@@ -96,7 +97,7 @@ public record Copies(
                         !failed && !handle.isDamaged(),
                         handle.status().role() == ReplicaRole.FOLLOWER
                                 && handle.leader().isKnown());
-            } else if (failed) {
+            } else if (failed && !handle.isRemoved()) {
                 addFailed(groups, config, handle.config().groupId());
             }
         }
@@ -136,6 +137,14 @@ public record Copies(
         }
     }
 
+    private String describeUnfit(ReplicaHandle own) {
+        PlacementConfig config = config();
+        List<String> unfit = config == null || !own.membership().features().supports(GroupFeatures.RUNS)
+                ? List.of()
+                : config.hosts().keySet().stream().filter(peers::lacksRuns).toList();
+        return unfit.isEmpty() ? "" : ". Hosts " + unfit + " can get no copy while they run release 0.13, or allow a rollback to it";
+    }
+
     /** The problems for the host's health. */
     public List<Problem> problems() {
         SortedMap<Long, Shortage> groups = underReplicated();
@@ -158,7 +167,7 @@ public record Copies(
                     group.getKey(),
                     "group " + group.getKey() + " has only " + shortage.copies + " of " + shortage.wanted
                             + " copies; stop none of its hosts until it has all copies. Placement adds the copies,"
-                            + " except in a group with a witness or a permanent learner: there, add a voter yourself"));
+                            + " except in a group with a witness or a permanent learner: there, add a voter yourself" + describeUnfit(own)));
         });
         if (groups.size() > MAX_LINES) {
             problems.add(Problem.of(

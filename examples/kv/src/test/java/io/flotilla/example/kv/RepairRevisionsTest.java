@@ -105,14 +105,14 @@ class RepairRevisionsTest extends NodesTestBase {
                 "--host.id=n2",
                 nodes.members(2),
                 "--data.dir=" + nodes.dataDir(2));
-        Path marker = nodes.dataDir(2).resolve(NodeRecord.RESTORED);
+        Path marker = nodes.dataDir(2).resolve(NodeRecord.RESTORING);
         nodes.launch("", 2);
         long first = put(2, "a");
         assertThat(first).isGreaterThan(1L << 52);
 
         TestNodes.await(() -> assertThat(marker).doesNotExist());
         nodes.stop(2);
-        Files.createFile(marker); // as after a crash
+        Files.writeString(marker, "imported"); // as after a crash
         nodes.start("", 2);
         assertThat(put(2, "a")).isBetween(first + 1, first + 100);
     }

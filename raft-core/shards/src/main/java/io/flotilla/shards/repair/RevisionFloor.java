@@ -1,4 +1,7 @@
 package io.flotilla.shards.repair;
+import io.flotilla.placement.PlacementConfig;
+import java.util.Map;
+import java.util.List;
 
 import static io.flotilla.shards.repair.Reconciliation.each;
 import static java.util.Objects.requireNonNull;
@@ -86,10 +89,13 @@ record RevisionFloor(NodeHost host, ShardCalls calls, SortedMap<Long, ShardState
         if (!isNeeded(group, step)) {
             return completedFuture(step);
         }
-        return host.hooks().excludeLastRelease(group, calls.timeout()).thenApply(excluded -> {
+        // After a repair, the group has one member, and needs the other hosts for its copies.
+ PlacementConfig config = host.placement().cached();
+ List<String> hosts = config == null ? List.of() : config.hosts().entrySet().stream().filter(each -> !each.getValue().leaving()).map(Map.Entry::getKey).toList();
+ return host.hooks().excludeLastRelease(group, hosts, calls.timeout()).thenApply(excluded -> {
             if (!excluded) {
                 LOG.warn(
-                        "group {} can issue the revisions of lost writes again, because one of its hosts runs"
+                        "group {} can issue the revisions of lost writes again, because a host runs"
                                 + " release 0.13, or allows a rollback to it",
                         group);
             }

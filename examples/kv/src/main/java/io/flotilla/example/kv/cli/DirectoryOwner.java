@@ -21,7 +21,7 @@ final class DirectoryOwner implements AutoCloseable {
     private static final Integer ROOT = 0;
 
     /** Other entries of the directory, such as an operator's keys, keep their owner. */
-    private static final List<String> NODE_ENTRIES = List.of("raft", "kv", "node.properties", NodeRecord.RESTORED);
+    private static final List<String> NODE_ENTRIES = List.of("raft", "kv", "node.properties");
 
     private final Path dataDir;
 

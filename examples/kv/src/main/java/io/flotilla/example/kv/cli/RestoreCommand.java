@@ -1,4 +1,5 @@
 package io.flotilla.example.kv.cli;
+import java.nio.file.StandardOpenOption;
 
 import static java.util.Objects.requireNonNullElse;
 
@@ -105,10 +106,10 @@ final class RestoreCommand extends Action {
         Path marker = Files.createFile(Files.createDirectories(dataDir).resolve(NodeRecord.RESTORING));
         try {
             importGroups(config, backup);
-            Files.createFile(dataDir.resolve(NodeRecord.RESTORED)); // the next line syncs the directory
+            
             NodeRecord.write(config, null);
-            owner.close(); // before the marker goes, so that a complete restore can always be opened
-            Files.delete(marker);
+            owner.close(); // before the marker is filled, so that a complete restore can always be opened
+            Files.writeString(marker, "The keys are imported. Start the node, which deletes this file.\n", StandardOpenOption.SYNC);
         } catch (IOException | RuntimeException e) {
             undo(existed);
             throw e;

@@ -47,7 +47,7 @@ public final class RestoredGroups implements Runnable {
     public RestoredGroups(KvConfig config, NodeHost host) {
         this.host = host;
         this.hostId = config.hostId();
-        this.marker = config.dataDir().resolve(NodeRecord.RESTORED);
+        this.marker = config.dataDir().resolve(NodeRecord.RESTORING);
         this.timeout = config.clients().timeout();
         this.marked = Files.exists(marker);
         for (long group = 0; marked && group < config.groups(); group++) {

@@ -149,7 +149,7 @@ public final class KvConfigReader {
         try {
             Map<String, String> recorded = NodeRecord.read(dataDir);
             hasJoined = recorded.containsKey(NodeRecord.OTHERS) && !recorded.containsKey("join");
-            if (Files.exists(dataDir.resolve(NodeRecord.RESTORING))) {
+            Path marker = dataDir.resolve(NodeRecord.RESTORING); if (Files.exists(marker) && Files.size(marker) == 0) {
                 problems.add("data.dir " + dataDir + " holds an unfinished restore; empty it and restore again");
             }
             applyRecordedSecurity(recorded);

@@ -38,11 +38,11 @@ public final class NodeRecord {
     /** The entries that stay in effect until a start turns them off explicitly. */
     static final List<String> SECURITY = List.of(USED_TLS, "http.tls", "auth.file", "http.allowed.hosts");
 
-    /** A file of this name marks a data directory whose restore has not finished. */
+    /**
+     * A file of this name marks a data directory from the start of a restore until its groups have raised their
+     * revisions. It is empty until the keys are imported. Release 0.13, which would not raise them, refuses it.
+     */
     public static final String RESTORING = "restore.incomplete";
-
-    /** A file of this name marks a restored data directory whose groups may not have raised their revisions yet. */
-    public static final String RESTORED = "restored";
 
     private static final Logger LOG = LoggerFactory.getLogger(NodeRecord.class);
     private static final String FILE = "node.properties";
