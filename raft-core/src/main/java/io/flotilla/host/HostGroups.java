@@ -385,7 +385,9 @@ public final class HostGroups implements Groups {
      * @return false, without a change, if one of them or a member is known to run that release, or to allow a rollback
      */
     public CompletableFuture<Boolean> excludeLastRelease(long groupId, Collection<String> hosts, Duration timeout) {
- if (hosts.stream().anyMatch(engine.network().incarnations()::lacksRuns)) { return CompletableFuture.completedFuture(false); }
+        if (hosts.stream().anyMatch(engine.network().incarnations()::lacksRuns)) {
+            return CompletableFuture.completedFuture(false);
+        }
         return useFeature(groupId, GroupCall.UseFeature.RUNS, 0, timeout)
                 .thenApply(done -> true)
                 .exceptionallyCompose(failure -> {

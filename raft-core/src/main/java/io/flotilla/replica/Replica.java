@@ -577,7 +577,7 @@ public final class Replica extends Scheduled {
         if (!handle.isRemoved()) {
             failPending(new FlotillaException.GroupDestroyed(Outcome.UNKNOWN, key.groupId()));
             handle.publishDestruction(); // first, so that no status sees a failed replica
-disable(ProblemKind.REPLICA_FAILED, "its group was destroyed", null);
+            disable(ProblemKind.REPLICA_FAILED, "its group was destroyed", null);
             services.onRemoved(this);
         }
     }

@@ -18,7 +18,6 @@ public final class UserExceptions {
             CommandFailedException.class,
             DamagedStateException.class,
             StorageFullException.class,
-            
             OutOfMemoryError.class);
 
     /** Flotilla's storage runs within the same calls, and its plain exceptions carry remedies. */
@@ -48,9 +47,14 @@ public final class UserExceptions {
 
     /** Returns the class, and the text only if that is not the application's. */
     public static String describe(Throwable thrown) {
-        if (isPublic(thrown)) { return thrown.toString(); }
- String reason = thrown instanceof FileSystemException file && SYSTEM_ERRORS.contains(String.valueOf(file.getReason())) ? ": " + file.getReason() : "";
- return thrown.getClass().getName() + reason + " (see the host's log)";
+        if (isPublic(thrown)) {
+            return thrown.toString();
+        }
+        String reason =
+                thrown instanceof FileSystemException file && SYSTEM_ERRORS.contains(String.valueOf(file.getReason()))
+                        ? ": " + file.getReason()
+                        : "";
+        return thrown.getClass().getName() + reason + " (see the host's log)";
     }
 
     /** Returns the message of a failure that was made for its caller, without the text of the application's cause. */

@@ -105,6 +105,22 @@ class RevisionsTest extends ShardFaults {
     }
 
     @Test
+    void repairKeepsNoHostOutThatTheGroupNeedsForItsCopies() {
+        cluster.bootstrap();
+        String survivor = hostsOf(FIRST).get(0);
+        repair(survivor, group -> group == FIRST);
+        for (String id : HOSTS) {
+            cluster.allowsRollback = !id.equals(survivor);
+            cluster.start(id);
+        }
+        cluster.awaitSettled();
+        cluster.stage.runFor(60_000);
+
+        assertThat(excludesLastRelease()).isFalse();
+        assertThat(hostsOf(FIRST)).hasSize(3);
+    }
+
+    @Test
     void revisionFollowsTheBytesOfTheLastRelease() {
         Step.Resolve plain = new Step.Resolve(1, 2, Ranges.EMPTY, Ranges.EMPTY, 3, true);
         byte[] raising = plain.withRevision(4).encode();

@@ -1,10 +1,10 @@
 package io.flotilla.host.replicas;
-import io.flotilla.model.GroupFeatures;
 
 import io.flotilla.Problem;
 import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaRole;
 import io.flotilla.engine.identity.PeerIncarnations;
+import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.Membership;
@@ -142,7 +142,9 @@ public record Copies(
         List<String> unfit = config == null || !own.membership().features().supports(GroupFeatures.RUNS)
                 ? List.of()
                 : config.hosts().keySet().stream().filter(peers::lacksRuns).toList();
-        return unfit.isEmpty() ? "" : ". Hosts " + unfit + " can get no copy while they run release 0.13, or allow a rollback to it";
+        return unfit.isEmpty()
+                ? ""
+                : ". Hosts " + unfit + " can get no copy while they run release 0.13, or allow a rollback to it";
     }
 
     /** The problems for the host's health. */
@@ -167,7 +169,8 @@ public record Copies(
                     group.getKey(),
                     "group " + group.getKey() + " has only " + shortage.copies + " of " + shortage.wanted
                             + " copies; stop none of its hosts until it has all copies. Placement adds the copies,"
-                            + " except in a group with a witness or a permanent learner: there, add a voter yourself" + describeUnfit(own)));
+                            + " except in a group with a witness or a permanent learner: there, add a voter yourself"
+                            + describeUnfit(own)));
         });
         if (groups.size() > MAX_LINES) {
             problems.add(Problem.of(

@@ -1,7 +1,4 @@
 package io.flotilla.shards.repair;
-import io.flotilla.placement.PlacementConfig;
-import java.util.Map;
-import java.util.List;
 
 import static io.flotilla.shards.repair.Reconciliation.each;
 import static java.util.Objects.requireNonNull;
@@ -9,12 +6,15 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.flotilla.NodeHost;
 import io.flotilla.Routing;
+import io.flotilla.placement.PlacementConfig;
 import io.flotilla.shards.client.ShardCalls;
 import io.flotilla.shards.format.Ranges;
 import io.flotilla.shards.format.ShardIds;
 import io.flotilla.shards.format.ShardState;
 import io.flotilla.shards.machine.Step;
 import java.util.Collections;
+import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -90,9 +90,14 @@ record RevisionFloor(NodeHost host, ShardCalls calls, SortedMap<Long, ShardState
             return completedFuture(step);
         }
         // After a repair, the group has one member, and needs the other hosts for its copies.
- PlacementConfig config = host.placement().cached();
- List<String> hosts = config == null ? List.of() : config.hosts().entrySet().stream().filter(each -> !each.getValue().leaving()).map(Map.Entry::getKey).toList();
- return host.hooks().excludeLastRelease(group, hosts, calls.timeout()).thenApply(excluded -> {
+        PlacementConfig config = host.placement().cached();
+        List<String> hosts = config == null
+                ? List.of()
+                : config.hosts().entrySet().stream()
+                        .filter(each -> !each.getValue().leaving())
+                        .map(Map.Entry::getKey)
+                        .toList();
+        return host.hooks().excludeLastRelease(group, hosts, calls.timeout()).thenApply(excluded -> {
             if (!excluded) {
                 LOG.warn(
                         "group {} can issue the revisions of lost writes again, because a host runs"

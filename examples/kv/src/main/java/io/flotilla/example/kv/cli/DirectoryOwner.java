@@ -2,7 +2,6 @@ package io.flotilla.example.kv.cli;
 
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
-import io.flotilla.example.kv.config.NodeRecord;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;

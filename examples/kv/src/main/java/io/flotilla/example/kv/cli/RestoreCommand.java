@@ -1,5 +1,4 @@
 package io.flotilla.example.kv.cli;
-import java.nio.file.StandardOpenOption;
 
 import static java.util.Objects.requireNonNullElse;
 
@@ -19,6 +18,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HexFormat;
@@ -106,10 +106,13 @@ final class RestoreCommand extends Action {
         Path marker = Files.createFile(Files.createDirectories(dataDir).resolve(NodeRecord.RESTORING));
         try {
             importGroups(config, backup);
-            
+
             NodeRecord.write(config, null);
             owner.close(); // before the marker is filled, so that a complete restore can always be opened
-            Files.writeString(marker, "The keys are imported. Start the node, which deletes this file.\n", StandardOpenOption.SYNC);
+            Files.writeString(
+                    marker,
+                    "The keys are imported. Start the node, which deletes this file.\n",
+                    StandardOpenOption.SYNC);
         } catch (IOException | RuntimeException e) {
             undo(existed);
             throw e;

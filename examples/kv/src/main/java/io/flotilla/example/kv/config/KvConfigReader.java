@@ -149,7 +149,8 @@ public final class KvConfigReader {
         try {
             Map<String, String> recorded = NodeRecord.read(dataDir);
             hasJoined = recorded.containsKey(NodeRecord.OTHERS) && !recorded.containsKey("join");
-            Path marker = dataDir.resolve(NodeRecord.RESTORING); if (Files.exists(marker) && Files.size(marker) == 0) {
+            Path marker = dataDir.resolve(NodeRecord.RESTORING);
+            if (Files.exists(marker) && Files.size(marker) == 0) {
                 problems.add("data.dir " + dataDir + " holds an unfinished restore; empty it and restore again");
             }
             applyRecordedSecurity(recorded);
