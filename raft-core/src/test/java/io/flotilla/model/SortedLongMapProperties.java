@@ -2,6 +2,7 @@ package io.flotilla.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import net.jqwik.api.ForAll;
@@ -27,7 +28,7 @@ class SortedLongMapProperties {
         return random.nextInt(10) == 0 ? random.nextLong() : random.nextLong(-1_500, 1_500);
     }
 
-    private static void fill(SortedLongMap map, TreeMap<Long, Long> twin, int puts, SplittableRandom random) {
+    private static void fill(SortedLongMap map, SortedMap<Long, Long> twin, int puts, SplittableRandom random) {
         for (int i = 0; i < puts; i++) {
             long key = key(random);
             long value = random.nextLong(-2, 100);
@@ -36,7 +37,7 @@ class SortedLongMapProperties {
         }
     }
 
-    private static void compare(SortedLongMap map, TreeMap<Long, Long> twin, SplittableRandom random) {
+    private static void compare(SortedLongMap map, SortedMap<Long, Long> twin, SplittableRandom random) {
         assertThat(map.isEmpty()).isEqualTo(twin.isEmpty());
         for (long key = -1_501; key <= 1_501; key++) {
             assertThat(map.containsKey(key)).isEqualTo(twin.containsKey(key));
