@@ -217,7 +217,7 @@ record StatusPoll(ServerParts server, LocalReport local) {
 
     /** @param changed the application's groups to leave out */
     private Found join(ClusterView view, @Nullable Map<Long, GroupState> registry, Set<Long> changed) {
-        SortedMap<Long, ClusterView.Group> groups = new TreeMap<>();
+        Map<Long, ClusterView.Group> groups = new TreeMap<>();
         view.groups().forEach(group -> groups.put(group.groupId(), group));
         if (registry != null) {
             destroyedAmong(groups.keySet().stream().filter(id -> !registry.containsKey(id)))
