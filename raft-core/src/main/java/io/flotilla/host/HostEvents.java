@@ -43,7 +43,7 @@ public final class HostEvents implements GroupEvents {
     private final CompletableFuture<ReplicaCatalog> catalog = new CompletableFuture<>();
     /** Whether a replica has become active since the host was opened. */
     private volatile boolean hasActivated;
-    /** Whether a replica was removed, or a recorded one had run before; null until that is needed. */
+    /** Whether a group was destroyed here, or a recorded replica had run before; null until that is needed. */
     private volatile @Nullable Boolean hadRun;
 
     private final CompletableFuture<Engine> engine = new CompletableFuture<>();
@@ -220,7 +220,7 @@ public final class HostEvents implements GroupEvents {
         }
         Boolean known = hadRun;
         if (known == null) {
-            known = catalog.join().hasTombstones()
+            known = !engine.join().destroyedGroups().isEmpty()
                     || catalog.join().all().stream()
                             .anyMatch(entry -> RecordedProgress.of(entry, null).hasRun(() -> isImported(entry.group)));
             hadRun = known;

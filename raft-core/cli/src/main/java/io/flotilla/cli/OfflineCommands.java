@@ -3,6 +3,7 @@ package io.flotilla.cli;
 import io.flotilla.FlotillaException;
 import io.flotilla.RepairPlan;
 import io.flotilla.StoppedHost;
+import io.flotilla.host.offline.OfflineRecords;
 import io.flotilla.server.Inspection;
 import io.flotilla.server.ServerSettings;
 import io.flotilla.server.StoppedServer;
@@ -130,7 +131,10 @@ final class OfflineCommands {
                             each.lastIndex(),
                             each.commitIndex(),
                             each.members(),
-                            each.problem()))
+                            each.obstacle().equals(OfflineRecords.DIFFERS)
+                                            && each.problem().isEmpty()
+                                    ? each.obstacle()
+                                    : each.problem()))
                     .toList();
             long system = replicas.stream().filter(each -> isSystem(each.group)).count();
             print(
@@ -176,7 +180,14 @@ final class OfflineCommands {
                     .filter(plan -> !List.copyOf(plan.before().all().values()).equals(List.of(settings.id())))
                     .toList();
             List<Replica> replicas = plans.stream()
-                    .map(plan -> Replica.of(plan, Objects.requireNonNullElse(plan.obstacle(), "")))
+                    .map(plan -> Replica.of(
+                            plan,
+                            Objects.requireNonNullElse(
+                                    plan.obstacle(),
+                                    host.parts()
+                                            .records()
+                                            .difference(plan.groupId())
+                                            .orElse(""))))
                     .toList();
             if (!force && !plans.isEmpty()) {
                 return showRisk(
@@ -184,7 +195,7 @@ final class OfflineCommands {
                         "these groups lose the writes that only other servers have. If another member still runs, or is"
                                 + " repaired too, the group splits in two. Stop all survivors, and repair each group only"
                                 + " where flotilla inspect shows the highest last term, and then the highest last index."
-                                + " flotilla recover makes that choice for you");
+                                + " Pass over a copy that differs, unless it is the last. flotilla recover makes that choice for you");
             }
             List<RepairPlan> possible =
                     plans.stream().filter(plan -> plan.obstacle() == null).toList();

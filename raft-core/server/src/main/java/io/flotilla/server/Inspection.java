@@ -366,7 +366,8 @@ public record Inspection(
                 host.failure(log.groupId())
                         .map(reason -> "the replica has failed: " + reason)
                         .or(() -> Optional.ofNullable(LocalRecovery.isAlone(log) ? null : log.obstacle()))
-                        .orElse(host.parts().records().differs(log.groupId()) ? StoredCopy.DIFFERS : ""),
+                        .or(() -> host.parts().records().difference(log.groupId()))
+                        .orElse(""),
                 host.parts().records().canRun(log.groupId()),
                 outline);
     }

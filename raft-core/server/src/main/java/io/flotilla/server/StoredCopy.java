@@ -1,6 +1,7 @@
 package io.flotilla.server;
 
 import io.flotilla.LogOutline;
+import io.flotilla.host.offline.OfflineRecords;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -13,9 +14,6 @@ import java.util.Objects;
 record StoredCopy(Inspection owner, Inspection.Replica log, boolean missedRecovery) {
     static final Comparator<StoredCopy> BY_LOG = Comparator.<StoredCopy>comparingLong(copy -> copy.log.lastTerm())
             .thenComparingLong(copy -> copy.log.lastIndex());
-
-    /** The obstacle of a replica that differs from its group. Such a copy is usable, but is the last choice. */
-    static final String DIFFERS = "its state differs from that of a majority";
 
     String server() {
         return owner.server();
@@ -30,8 +28,9 @@ record StoredCopy(Inspection owner, Inspection.Replica log, boolean missedRecove
         return flaw().isEmpty() || differs();
     }
 
+    /** A copy that differs from its group is usable, but is the last choice. */
     boolean differs() {
-        return flaw().equals(DIFFERS);
+        return flaw().equals(OfflineRecords.DIFFERS);
     }
 
     /** Whether the replica may keep its membership. A server that was rolled back may have lost votes and entries. */

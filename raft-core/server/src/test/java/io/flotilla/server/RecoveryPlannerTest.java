@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.LogOutline;
+import io.flotilla.host.offline.OfflineRecords;
 import io.flotilla.placement.Placement;
 import io.flotilla.server.RecoveryPlan.Step;
 import java.io.IOException;
@@ -64,7 +65,7 @@ class RecoveryPlannerTest {
     void copyThatDiffersIsTheLastChoice() {
         Inspection.Replica log = log("d", 3, 10, "abcde");
         Inspection.Replica marked = new Inspection.Replica(
-                1, 3, 10, 1, log.members(), "", 'd', 7, 0, log.quorums(), false, false, StoredCopy.DIFFERS);
+                1, 3, 10, 1, log.members(), "", 'd', 7, 0, log.quorums(), false, false, OfflineRecords.DIFFERS);
 
         RecoveryPlan.Group withSound = decide(marked, log("e", 3, 9, "abcde"));
         assertDecision(withSound, Step.REPAIR, "e", "d");

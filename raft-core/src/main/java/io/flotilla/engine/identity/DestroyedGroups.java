@@ -1,7 +1,7 @@
 package io.flotilla.engine.identity;
 
 import io.flotilla.codec.StoredRecord.RemovedRecord;
-import io.flotilla.model.SortedLongMap;
+import io.flotilla.model.internal.SortedLongMap;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +47,10 @@ public final class DestroyedGroups {
     /** The uid of the destroyed group with this id; 0 if there is none. */
     public synchronized long uidOf(long groupId) {
         return uids.get(groupId);
+    }
+
+    public synchronized boolean isEmpty() {
+        return uids.isEmpty();
     }
 
     public boolean contains(long groupId) {

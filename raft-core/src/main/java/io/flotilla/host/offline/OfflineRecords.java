@@ -15,6 +15,8 @@ import java.util.stream.Stream;
 
 /** Reads and writes single metadata records for {@link io.flotilla.StoppedHost}. Not thread safe. */
 public record OfflineRecords(StoredHost host) {
+    public static final String DIFFERS = "its state differs from that of a majority";
+
     /** Stands for the uid of a group that never had a replica here. A uid is never 0. */
     private static final long UNKNOWN_UID = 1;
 
@@ -48,9 +50,9 @@ public record OfflineRecords(StoredHost host) {
                 .or(() -> storeDamage(groupId));
     }
 
-    /** Whether the last consistency check has found that the replica differs from its group. */
-    public boolean differs(long groupId) {
-        return firstMark(groupId, RecordKeys.differsKey(groupId)).isPresent();
+    /** Returns {@link #DIFFERS} if the last consistency check has found that the replica differs from its group. */
+    public Optional<String> difference(long groupId) {
+        return firstMark(groupId, RecordKeys.differsKey(groupId)).map(_ -> DIFFERS);
     }
 
     private Optional<String> storeDamage(long groupId) {

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.GroupState;
 import io.flotilla.host.names.NameServices;
-import io.flotilla.model.SortedLongMap;
+import io.flotilla.model.internal.SortedLongMap;
 import io.flotilla.raft.Repair;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;

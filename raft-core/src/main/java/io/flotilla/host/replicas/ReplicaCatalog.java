@@ -17,7 +17,7 @@ import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.ReplicaKey;
-import io.flotilla.model.SortedLongMap;
+import io.flotilla.model.internal.SortedLongMap;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.Divergence;
 import io.flotilla.replica.ReplicaHandle;
@@ -386,10 +386,6 @@ public final class ReplicaCatalog {
     synchronized void put(Entry entry) {
         entries.put(entry.group.groupId(), entry);
         version++;
-    }
-
-    public synchronized boolean hasTombstones() {
-        return !removedUids.isEmpty();
     }
 
     /** Whether this host has no replica and no tombstone. */

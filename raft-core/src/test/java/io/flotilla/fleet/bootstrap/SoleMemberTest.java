@@ -95,6 +95,23 @@ class SoleMemberTest {
     }
 
     @Test
+    void deletingAWaitingReplicaLeavesTheStoreNew() {
+        Fleet fleet = Fleet.unstarted(1, 0, false);
+        NodeHost host = fleet.stage.start("h1");
+        host.startReplica(alone(1), CounterMachine.factory());
+        fleet.until(() -> host.status().contains("list them later"));
+        fleet.await(host.groups().stopReplica(1));
+        fleet.await(host.groups().deleteReplica(1));
+        fleet.stage.crash("h1");
+
+        NodeHost again = fleet.stage.start("h1");
+        again.startReplica(alone(2), CounterMachine.factory());
+
+        fleet.assertFails(again.ready(2, Fleet.MEDIUM), FlotillaException.DeadlineExceeded.class, Outcome.NOT_APPLIED);
+        assertThat(again.status()).contains("list them later");
+    }
+
+    @Test
     void storeWhoseOnlyGroupWasDestroyedIsNotNew() {
         Fleet fleet = Fleet.unstarted(1, 0, false);
         NodeHost host = fleet.stage.start("h1");

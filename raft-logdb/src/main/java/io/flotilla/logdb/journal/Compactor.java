@@ -32,6 +32,9 @@ public final class Compactor {
     /** What a removed replica counts against the tolerated garbage. It takes heap until all its chunks are freed. */
     private static final long COST_OF_A_TOMBSTONE = 8192;
 
+    /** This many take too little heap to count. */
+    private static final int FREE_TOMBSTONES = 256;
+
     private final GroupIndex index;
     private final ChunkTable chunks;
     private final ChunkReader reader;
@@ -59,7 +62,8 @@ public final class Compactor {
 
     private long excessBytes() {
         long tolerated = chunks.liveBytes() / 2 + effort.spareBytes();
-        return chunks.wastedBytes() - Math.max(tolerated / 8, tolerated - index.tombstones() * COST_OF_A_TOMBSTONE);
+        long cost = Math.max(0, index.tombstones() - FREE_TOMBSTONES) * COST_OF_A_TOMBSTONE;
+        return chunks.wastedBytes() - Math.max(tolerated / 8, tolerated - cost);
     }
 
     /**

@@ -179,7 +179,14 @@ final class RepairCommand implements Callable<Integer> {
                     discard
                             ? "group " + plan.groupId() + ": delete the local replica (last index " + plan.lastIndex()
                                     + ")"
-                            : damage.getOrDefault(plan.groupId(), plan.toString())));
+                            : damage.getOrDefault(
+                                    plan.groupId(),
+                                    plan
+                                            + host.parts()
+                                                    .records()
+                                                    .difference(plan.groupId())
+                                                    .map(note -> "; " + note + ", so prefer another node")
+                                                    .orElse(""))));
             left += possible ? 0 : 1;
             if (apply && discard) {
                 host.discard(plan.groupId());

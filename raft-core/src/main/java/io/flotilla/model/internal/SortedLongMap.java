@@ -1,4 +1,4 @@
-package io.flotilla.model;
+package io.flotilla.model.internal;
 
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,4 +1,4 @@
-package io.flotilla.model;
+package io.flotilla.model.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
