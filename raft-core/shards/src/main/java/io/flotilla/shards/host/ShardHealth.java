@@ -49,7 +49,6 @@ public final class ShardHealth {
     private record Led(long group, ShardState state, HiddenTotals totals) {}
 
     private final Supplier<NodeHost> host;
-    private final Supplier<List<String>> buildWarnings;
     /** By group: the task that moves keys while the local replica leads. */
     private final Map<Long, LeaderTask> tasks = new ConcurrentSkipListMap<>();
     /** By group with keys: all tasks of the local replica. */
@@ -58,8 +57,7 @@ public final class ShardHealth {
     private final Set<String> warnings = new ConcurrentSkipListSet<>();
 
     /** @param host throws a {@link FlotillaException} while there is none */
-    public ShardHealth(Supplier<NodeHost> host, Supplier<List<String>> buildWarnings) {
-        this.buildWarnings = buildWarnings;
+    public ShardHealth(Supplier<NodeHost> host) {
         this.host = host;
     }
 
@@ -86,7 +84,6 @@ public final class ShardHealth {
 
     public List<String> warnings() {
         List<String> lines = new ArrayList<>(warnings);
-        lines.addAll(buildWarnings.get());
         localMap()
                 .filter(map -> !map.leftBehind.isEmpty())
                 .ifPresent(map ->
