@@ -2,6 +2,7 @@ package io.flotilla.example.kv.cli;
 
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
+import io.flotilla.example.kv.config.NodeRecord;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -20,7 +21,7 @@ final class DirectoryOwner implements AutoCloseable {
     private static final Integer ROOT = 0;
 
     /** Other entries of the directory, such as an operator's keys, keep their owner. */
-    private static final List<String> NODE_ENTRIES = List.of("raft", "kv", "node.properties");
+    private static final List<String> NODE_ENTRIES = List.of("raft", "kv", "node.properties", NodeRecord.RESTORING);
 
     private final Path dataDir;
 
