@@ -114,7 +114,9 @@ class SharedRepairCampaignTest {
             hosts.start(id)
                     .keySet()
                     .forEach(group -> hosts.await(hosts.host(id).groups().rebuild(group, TIMEOUT)));
-            hosts.until(() -> hosts.problems(id).isEmpty());
+            // The store that the host has left stays until an operator deletes it.
+            hosts.until(() ->
+                    hosts.problems(id).size() == 1 && hosts.host(id).health().has(ProblemKind.UNOWNED_DIRECTORY));
             String other = PLACED.get((PLACED.indexOf(id) + 1) % PLACED.size());
             for (long group = 1; group <= GROUPS; group++) {
                 write();

@@ -144,6 +144,8 @@ class SpacePauseTest {
     }
 
     private void quarantine() {
+        // A write that waits for another leader can outlast the quarantine, which would then go unseen.
+        episode.await(hosts.host("h1").transferLeadership(GROUP, "h1", Episode.TIMEOUT));
         hosts.disk("h3").fillAfter(0);
         hosts.within(() -> hosts.reports("h3", "restarts by itself"), "the failure is not reported");
     }
