@@ -53,14 +53,14 @@ record StatusPoll(ServerParts server, LocalReport local) {
         }
 
         /** The groups that would raise an alarm, although every server has answered. */
-        List<Long> suspects() {
+        Set<Long> suspects() {
             return registry == null || !view.hosts().values().stream().allMatch(ClusterView.Host::up)
-                    ? List.of()
+                    ? Set.of()
                     : groups.stream()
                             .filter(group -> Stream.of(GroupCondition.values())
                                     .anyMatch(each -> each.holds(group, view, id -> true)))
                             .map(ClusterView.Group::groupId)
-                            .toList();
+                            .collect(Collectors.toSet());
         }
     }
 
@@ -179,31 +179,38 @@ record StatusPoll(ServerParts server, LocalReport local) {
     }
 
     /**
-     * The registry and the servers answer at different times, so a group that comes or goes can look broken. A suspect
-     * therefore counts only if the registry has the same state for it before and after a second poll.
+     * The registry and the servers answer at different times, so a group that comes, goes or changes its leader can look
+     * broken. A group therefore counts as broken only if it looks so in two polls, with the same state in the registry.
      */
     private Found find() {
         CompletableFuture<@Nullable SortedMap<Long, GroupState>> listed = list();
-        Found first = join(observe(), Await.get(listed), Set.of());
+        Found first = join(observe(), Await.get(listed));
         Map<Long, GroupState> before = first.registry;
-        if (before == null || first.suspects().isEmpty()) {
+        Set<Long> suspected = first.suspects();
+        if (before == null || suspected.isEmpty()) {
             return first;
         }
-        Found second = join(observe(), before, Set.of());
-        List<Long> suspects = second.suspects();
-        if (suspects.isEmpty()) {
+        Await.pause(LostGroups.RECORDING_DELAY);
+        ClusterView view = observe();
+        Found second = join(view, Await.get(list()));
+        Map<Long, GroupState> after = second.registry;
+        Set<Long> suspects = second.suspects();
+        if (after == null) {
             return second;
         }
-        Await.pause(LostGroups.RECORDING_DELAY);
-        Map<Long, GroupState> after = Await.get(list());
-        return after == null
-                ? second
-                : join(
-                        second.view,
-                        before,
-                        suspects.stream()
-                                .filter(id -> before.get(id) != after.get(id))
-                                .collect(Collectors.toSet()));
+        Map<Long, ClusterView.Group> sound = new TreeMap<>();
+        first.groups.stream()
+                .filter(group -> !suspected.contains(group.groupId()))
+                .forEach(group -> sound.put(group.groupId(), group));
+        List<ClusterView.Group> groups = second.groups.stream()
+                .flatMap(group -> {
+                    long id = group.groupId();
+                    return !suspects.contains(id) || (suspected.contains(id) && before.get(id) == after.get(id))
+                            ? Stream.of(group)
+                            : Stream.ofNullable(sound.get(id));
+                })
+                .toList();
+        return new Found(view, groups, second.system, after);
     }
 
     /** Completes with null if the metadata group has no quorum. */
@@ -215,8 +222,7 @@ record StatusPoll(ServerParts server, LocalReport local) {
         return Await.get(server.host().placement().observe(ASK));
     }
 
-    /** @param changed the application's groups to leave out */
-    private Found join(ClusterView view, @Nullable Map<Long, GroupState> registry, Set<Long> changed) {
+    private Found join(ClusterView view, @Nullable Map<Long, GroupState> registry) {
         Map<Long, ClusterView.Group> groups = new TreeMap<>();
         view.groups().forEach(group -> groups.put(group.groupId(), group));
         if (registry != null) {
@@ -230,7 +236,7 @@ record StatusPoll(ServerParts server, LocalReport local) {
         List<ClusterView.Group> system = server.systemGroups().keySet().stream()
                 .flatMap(id -> Stream.ofNullable(groups.get(id)))
                 .toList();
-        groups.keySet().removeIf(id -> ReservedGroups.contains(id) || changed.contains(id));
+        groups.keySet().removeIf(ReservedGroups::contains);
         return new Found(view, List.copyOf(groups.values()), system, registry);
     }
 
