@@ -179,8 +179,8 @@ record StatusPoll(ServerParts server, LocalReport local) {
     }
 
     /**
-     * The registry and the servers answer at different times, so a group that comes, goes or changes its leader can look
-     * broken. A group therefore counts as broken only if it looks so in two polls, with the same state in the registry.
+     * The registry and the servers answer at different times, so a group that comes, goes or changes its leader can
+     * look broken. It counts as broken only if it looks so in two polls, with the same state in the registry.
      */
     private Found find() {
         CompletableFuture<@Nullable SortedMap<Long, GroupState>> listed = list();
