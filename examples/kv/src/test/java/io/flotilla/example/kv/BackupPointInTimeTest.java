@@ -11,6 +11,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -30,6 +31,26 @@ class BackupPointInTimeTest extends NodesTestBase {
         nodes.stop(2);
         assertThat(nodes.fails(4, 1, "backup", directory.resolve("backup").toString()))
                 .contains("3 attempts", "no leader", "--per-group");
+    }
+
+    @Test
+    void backupHasTheGroupsOfAllPages() throws Exception {
+        nodes.start(nodes.members(1) + " --groups=3200", 1);
+        try (KvClient client = nodes.client(1)) {
+            IntStream.range(0, 500)
+                    .mapToObj(key -> client.put(Integer.toString(key), new byte[1]))
+                    .toList()
+                    .forEach(CompletableFuture::join);
+        }
+        Path file = directory.resolve("backup");
+
+        nodes.succeeds(1, "backup", file.toString());
+
+        AtomicInteger keys = new AtomicInteger();
+        try (BackupFile backup = new BackupFile(Files.newInputStream(file))) {
+            backup.copyAll(_ -> keys.incrementAndGet());
+        }
+        assertThat(keys).hasValue(500);
     }
 
     private void backUpBesideAChain(int node) throws Exception {

@@ -26,6 +26,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /**
  * Captures all groups at one point in time. Any node coordinates, and every node serves the steps. Thread safe.
@@ -49,11 +50,21 @@ public final class BackupCut {
     private static final Duration SURVEY_TIMEOUT = NodeCalls.POLL_TIMEOUT.plusSeconds(1);
     private static final long SURVEY_PAUSE_MS = 200;
 
+    /** The groups of one answer, which then fits in a frame even with the longest host id. */
+    private static final int PAGE_GROUPS = 3_000;
+
     /** The leader of each group of which a node has an active voter. */
     record Leaders(Map<Long, String> byGroup) {}
 
-    /** The groups that one node captures. */
-    record Part(long backup, List<Long> groups) {}
+    /** The groups {@code [from, to)}. */
+    record Range(long from, long to) {}
+
+    /**
+     * The groups that one node captures.
+     *
+     * @param isPaged whether the answer may have only the first page of their views
+     */
+    record Part(long backup, List<Long> groups, boolean isPaged) {}
 
     /** @param isValid false to discard the views */
     record End(long backup, boolean isValid) {}
@@ -69,11 +80,18 @@ public final class BackupCut {
         this.executor = executor;
         NodeCalls.CUT_SURVEY.register(
                 host.calls(),
-                request -> CompletableFuture.completedFuture(request).thenComposeAsync(any -> leaders(), executor));
+                range -> CompletableFuture.completedFuture(range).thenComposeAsync(this::leaders, executor));
         NodeCalls.CUT_PAUSE.register(host.calls(), backup -> pause.begin(backup).thenApply(drained -> Empty.EMPTY));
         NodeCalls.CUT_OPEN.register(
                 host.calls(),
-                part -> views.capture(part.backup(), part.groups()).thenApply(own -> own.toArray(BackupView[]::new)));
+                part -> views.capture(part.backup(), part.groups())
+                        .thenApply(own -> own.stream()
+                                .limit(part.isPaged() ? PAGE_GROUPS : own.size())
+                                .toArray(BackupView[]::new)));
+        NodeCalls.CUT_VIEWS.register(
+                host.calls(),
+                part -> CompletableFuture.completedFuture(
+                        views.viewsOf(part.backup(), part.groups()).toArray(BackupView[]::new)));
         NodeCalls.CUT_VERIFY.register(
                 host.calls(), backup -> views.verify(backup).thenApply(same -> Empty.EMPTY));
         NodeCalls.CUT_END.register(host.calls(), end -> {
@@ -102,11 +120,10 @@ public final class BackupCut {
                 .filter(node -> !requireNonNull(parts.get(node)).isEmpty())
                 .toList();
         return callAll(nodes, NodeCalls.CUT_PAUSE, node -> backup)
-                .thenCompose(paused ->
-                        callAll(holders, NodeCalls.CUT_OPEN, node -> new Part(backup, requireNonNull(parts.get(node)))))
+                .thenCompose(paused -> all(holders, node -> open(node, backup, requireNonNull(parts.get(node)))))
                 .thenCompose(opened -> callAll(holders, NodeCalls.CUT_VERIFY, node -> backup)
                         .thenApply(verified -> opened.stream()
-                                .flatMap(Arrays::stream)
+                                .flatMap(List::stream)
                                 .sorted(Comparator.comparingLong(BackupView::id))
                                 .toList()))
                 .whenComplete((views, failure) -> {
@@ -115,12 +132,36 @@ public final class BackupCut {
                 });
     }
 
-    /** Fails as soon as one call does, so that the pause does not wait for the others. */
+    /** @param groups in ascending order, which is that of the views */
+    private CompletableFuture<List<BackupView>> open(String node, long backup, List<Long> groups) {
+        return NodeCalls.CUT_OPEN
+                .call(host.calls(), node, new Part(backup, groups, true), NodeCalls.TIMEOUT)
+                .thenCompose(first -> all(
+                                pages(first.length, groups.size()),
+                                page -> NodeCalls.CUT_VIEWS.call(
+                                        host.calls(),
+                                        node,
+                                        new Part(backup, groups.subList((int) page.from(), (int) page.to()), true),
+                                        NodeCalls.TIMEOUT))
+                        .thenApply(rest -> Stream.concat(
+                                        Arrays.stream(first), rest.stream().flatMap(Arrays::stream))
+                                .toList()));
+    }
+
+    private static List<Range> pages(long from, long to) {
+        return LongStream.iterate(from, first -> first < to, first -> first + PAGE_GROUPS)
+                .mapToObj(first -> new Range(first, Math.min(to, first + PAGE_GROUPS)))
+                .toList();
+    }
+
     private <Q, R> CompletableFuture<List<R>> callAll(
             Collection<String> nodes, NodeCall<Q, R> call, Function<String, Q> request) {
-        List<CompletableFuture<R>> calls = nodes.stream()
-                .map(node -> call.call(host.calls(), node, request.apply(node), NodeCalls.TIMEOUT))
-                .toList();
+        return all(nodes, node -> call.call(host.calls(), node, request.apply(node), NodeCalls.TIMEOUT));
+    }
+
+    /** Fails as soon as one call does, so that the pause does not wait for the others. */
+    private static <T, R> CompletableFuture<List<R>> all(Collection<T> items, Function<T, CompletableFuture<R>> call) {
+        List<CompletableFuture<R>> calls = items.stream().map(call).toList();
         CompletableFuture<List<R>> all = NodeCalls.all(calls)
                 .thenApply(done -> calls.stream().map(CompletableFuture::join).toList());
         for (CompletableFuture<R> each : calls) {
@@ -138,8 +179,7 @@ public final class BackupCut {
         Set<String> nodes = new TreeSet<>(host.addresses().keySet());
         nodes.add(config.hostId());
         Map<String, CompletableFuture<Leaders>> calls = new TreeMap<>();
-        nodes.forEach(
-                node -> calls.put(node, NodeCalls.CUT_SURVEY.call(host.calls(), node, Empty.EMPTY, SURVEY_TIMEOUT)));
+        nodes.forEach(node -> calls.put(node, leadersOn(node)));
         return NodeCalls.all(calls.values())
                 .handleAsync((all, failure) -> assign(answers(calls)), executor)
                 .exceptionallyCompose(failure -> Failure.unwrap(failure) instanceof FlotillaException.Unavailable
@@ -150,6 +190,17 @@ public final class BackupCut {
                                                 SURVEY_PAUSE_MS, TimeUnit.MILLISECONDS, Runnable::run))
                                 .thenCompose(later -> survey(startNs))
                         : CompletableFuture.failedFuture(failure));
+    }
+
+    private CompletableFuture<Leaders> leadersOn(String node) {
+        return all(
+                        pages(0, config.groups()),
+                        page -> NodeCalls.CUT_SURVEY.call(host.calls(), node, page, SURVEY_TIMEOUT))
+                .thenApply(pages -> {
+                    Map<Long, String> byGroup = new TreeMap<>();
+                    pages.forEach(page -> byGroup.putAll(page.byGroup()));
+                    return new Leaders(byGroup);
+                });
     }
 
     private static Map<String, Leaders> answers(Map<String, CompletableFuture<Leaders>> calls) {
@@ -193,10 +244,10 @@ public final class BackupCut {
     }
 
     /** Confirms each of this node's leaderships with a read, which also wakes an idle group before the pause. */
-    private CompletableFuture<Leaders> leaders() {
+    private CompletableFuture<Leaders> leaders(Range range) {
         Map<Long, String> leaders = new ConcurrentHashMap<>();
         List<CompletableFuture<?>> reads = new ArrayList<>();
-        LongStream.range(0, config.groups())
+        LongStream.range(range.from(), Math.min(range.to(), config.groups()))
                 .filter(host.reads()::hasActiveVoter)
                 .forEach(group -> {
                     String leader = host.leader(group).hostId();

@@ -15,7 +15,6 @@ import io.flotilla.example.kv.store.KvStoreException;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -151,7 +150,7 @@ public final class BackupViews implements AutoCloseable {
             throw unavailable(e);
         }
         parts.put(backup, new Held(source));
-        List<AdminService.BackupView> views = new ArrayList<>();
+
         for (Map.Entry<Long, BackupSource.Captured> each : source.captured().entrySet()) {
             long group = each.getKey();
             if (each.getValue().appliedIndex()
@@ -160,11 +159,20 @@ public final class BackupViews implements AutoCloseable {
                 throw new FlotillaException.Unavailable(
                         Outcome.NOT_APPLIED, "group " + group + " has just left " + self + "; try again", null);
             }
-            views.add(new AdminService.BackupView(
-                    self, backup + group, each.getValue().highestRevision()));
         }
         var unused = copier.schedule(() -> copy(source), COPY_DELAY_MS, TimeUnit.MILLISECONDS);
-        return views;
+        return viewsOf(backup, source.captured().keySet());
+    }
+
+    /** Returns the views of some captured groups, in the given order. */
+    List<AdminService.BackupView> viewsOf(long backup, Collection<Long> groups) {
+        Map<Long, BackupSource.Captured> captured = require(backup).source.captured();
+        return groups.stream()
+                .map(group -> new AdminService.BackupView(
+                        self,
+                        backup + group,
+                        requireNonNull(captured.get(group)).highestRevision()))
+                .toList();
     }
 
     /** Releases this node's part of a backup, if it has one. Does not block. */

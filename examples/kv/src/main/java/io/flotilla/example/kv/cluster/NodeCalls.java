@@ -62,11 +62,19 @@ public final class NodeCalls {
     static final NodeCall<Long, Empty> KEEP_BACKUP = new NodeCall<>("kv.backup.keep", Codec.LONG, Codec.EMPTY);
 
     // The steps of a BackupCut, in order. Each but the first names the backup's id.
-    static final NodeCall<Empty, BackupCut.Leaders> CUT_SURVEY =
-            new NodeCall<>("kv.cut.survey", Codec.EMPTY, Codec.json(BackupCut.Leaders.class));
+    static final NodeCall<BackupCut.Range, BackupCut.Leaders> CUT_SURVEY = new NodeCall<>(
+            "kv.cut.survey",
+            new Codec<>(
+                    Json::bytes,
+                    bytes -> bytes.length == 0
+                            ? new BackupCut.Range(0, Long.MAX_VALUE)
+                            : Json.read(bytes, BackupCut.Range.class)),
+            Codec.json(BackupCut.Leaders.class));
     static final NodeCall<Long, Empty> CUT_PAUSE = new NodeCall<>("kv.cut.pause", Codec.LONG, Codec.EMPTY);
     static final NodeCall<BackupCut.Part, BackupView[]> CUT_OPEN =
             new NodeCall<>("kv.cut.open", Codec.json(BackupCut.Part.class), Codec.json(BackupView[].class));
+    static final NodeCall<BackupCut.Part, BackupView[]> CUT_VIEWS =
+            new NodeCall<>("kv.cut.views", Codec.json(BackupCut.Part.class), Codec.json(BackupView[].class));
     static final NodeCall<Long, Empty> CUT_VERIFY = new NodeCall<>("kv.cut.verify", Codec.LONG, Codec.EMPTY);
     static final NodeCall<BackupCut.End, Empty> CUT_END =
             new NodeCall<>("kv.cut.end", Codec.json(BackupCut.End.class), Codec.EMPTY);
