@@ -12,6 +12,11 @@
     <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId></dependency>
+    <!-- Only its check for placeholders in settings is used. -->
+    <dependency>
+      <groupId>io.flotilla</groupId><artifactId>flotilla-server</artifactId>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
     <!-- Only its structs and the binary protocol are used, none of its servers and clients. -->
     <dependency>
       <groupId>org.apache.thrift</groupId><artifactId>libthrift</artifactId>

@@ -1,7 +1,10 @@
 package io.flotilla.example.ondisk.node;
 
+import io.flotilla.server.settings.UnrenderedSetting;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -38,6 +41,13 @@ public final class Flags {
             if (flags.text(name).isEmpty()) {
                 throw new IllegalArgumentException("-" + name + " must be given");
             }
+            String text = flags.text(name);
+            Optional<String> found = name.equals("dir")
+                    ? UnrenderedSetting.problemOfDirectory(text, Path.of(""))
+                    : UnrenderedSetting.problem(text);
+            found.ifPresent(problem -> {
+                throw new IllegalArgumentException("-" + name + ": " + problem);
+            });
         }
         return flags;
     }

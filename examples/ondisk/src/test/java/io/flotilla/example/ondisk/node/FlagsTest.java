@@ -37,6 +37,7 @@ class FlagsTest {
             -nodes 1         | Unknown options: '-nodes'
             node 1           | Unmatched arguments from index 0: 'node'
             -node 1 2        | Unmatched argument at index 2: '2'
+            -node 1 -dir $D  | -dir: variables are not expanded
             -node 0          | -node must be a number within 1..9, not "0"
             -node 10         | -node must be a number
             -node x          | -node must be a number
