@@ -248,6 +248,11 @@ public final class ApplyTask implements ReplicaMachine.Results {
                 : "state machine failed " + where + ": " + UserExceptions.describe(Objects.requireNonNull(failure));
     }
 
+    /** See {@link ReplicaMachine#loneCommandIndex}. */
+    long loneCommandIndex() {
+        return machine.loneCommandIndex();
+    }
+
     /** Why the task failed; null if it did not. */
     @Nullable
     Throwable failure() {

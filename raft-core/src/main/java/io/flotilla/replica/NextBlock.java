@@ -14,12 +14,10 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The proposals from which a leader builds its next block. Reused; owned by the step worker. */
 final class NextBlock {
-    /** A run of this many bytes gets a block of its own, because its array then needs no copy. */
-    private static final int OWN_BLOCK_BYTES = 48 << 10;
-
     private final List<Proposal> taken = new ArrayList<>();
     private final List<byte[]> payloads = new ArrayList<>();
     private int count;
@@ -49,7 +47,7 @@ final class NextBlock {
             long size = proposal.entriesLength() + (long) proposal.count() * overhead;
             boolean fits = length + size <= blockBytes;
             boolean staysPacked = mayPack && continuesRun(proposal);
-            if (count > 0 && (!fits || proposal.kind() != kind() || (mayPack && endsBefore(proposal, staysPacked)))) {
+            if (count > 0 && (!fits || proposal.kind() != kind() || endsBefore(proposal, mayPack, staysPacked))) {
                 break;
             }
             waiting.removeFirst();
@@ -73,20 +71,24 @@ final class NextBlock {
         byte[] first = count == 0 ? proposal.payload() : taken.getFirst().payload();
         return (count == 0 || packs)
                 && proposal.kind() == EntryKind.SESSION
+                && proposal.offset() == 0
                 && SessionEntry.continuesRun(first, count, proposal.payload())
                 && SessionEntry.canStartRun(first, 0, count + proposal.count());
     }
 
     /** Whether the next proposal starts another block, so that a long run is packed, or a large one is not copied. */
-    private boolean endsBefore(Proposal next, boolean staysPacked) {
+    private boolean endsBefore(Proposal next, boolean mayPack, boolean staysPacked) {
+        if (next.offset() > 0 || taken.getFirst().offset() > 0) {
+            return true;
+        }
         return staysPacked
                 ? hasOwnBlock(next) || hasOwnBlock(taken.getFirst())
-                : RunGate.isLong(next.count()) || (packs && RunGate.isLong(count));
+                : mayPack && (RunGate.isLong(next.count()) || (packs && RunGate.isLong(count)));
     }
 
     private static boolean hasOwnBlock(Proposal proposal) {
         Run run = proposal.run();
-        return run != null && run.commands().length() >= OWN_BLOCK_BYTES;
+        return run != null && run.commands().length() >= EntryBlockBuilder.OWN_BLOCK_BYTES;
     }
 
     /** Takes only a large command. */
@@ -108,15 +110,13 @@ final class NextBlock {
     }
 
     EntryBlock build(long firstIndex, long term, long groupUid) {
-        if (count == taken.size() && !(packs && count > 1)) {
+        Proposal first = taken.getFirst();
+        if (count == taken.size() && !(packs && count > 1) && first.offset() == 0) {
             return buildPlain(firstIndex, term, groupUid);
         }
-        Run only = taken.size() == 1 ? taken.getFirst().run() : null;
-        if (only != null && packs && timeMs < 0) {
-            EntryBlock adopted = PackedBlocks.tryAdopt(only.commands(), firstIndex, term, groupUid);
-            if (adopted != null) {
-                return adopted;
-            }
+        EntryBlock adopted = taken.size() == 1 && timeMs < 0 ? tryAdopt(first, firstIndex, term, groupUid) : null;
+        if (adopted != null) {
+            return adopted;
         }
         PackedBlocks.Writer writer = PackedBlocks.Writer.of(count, payloadBytes, packs, timeMs);
         for (int i = 0; i < taken.size(); i++) {
@@ -124,10 +124,18 @@ final class NextBlock {
             if (run != null) {
                 writer.add(run.commands());
             } else {
-                writer.add(taken.get(i).payload());
+                writer.add(taken.get(i).payload(), taken.get(i).offset());
             }
         }
         return writer.finish(firstIndex, term, groupUid);
+    }
+
+    private @Nullable EntryBlock tryAdopt(Proposal only, long firstIndex, long term, long groupUid) {
+        Run run = only.run();
+        if (run == null) {
+            return EntryBlockBuilder.tryAdopt(only.kind(), only.payload(), firstIndex, term, groupUid);
+        }
+        return packs ? PackedBlocks.tryAdopt(run.commands(), firstIndex, term, groupUid) : null;
     }
 
     private EntryBlock buildPlain(long firstIndex, long term, long groupUid) {

@@ -19,6 +19,7 @@ import io.flotilla.request.ReadyRequest;
 import io.flotilla.request.Request;
 import io.flotilla.request.Run;
 import io.flotilla.request.TransferRequest;
+import io.flotilla.rsm.UserExceptions;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.ArrayList;
 import java.util.List;
@@ -514,9 +515,14 @@ final class PendingRequests {
         }
         Throwable cause = task.failure();
         if (cause != null) {
-            String reason = task.foundCorruptBlock() ? task.describeFailure() : "the state machine failed";
-            for (int i = 0; i < task.batches.size(); i++) {
-                failAppended(task.batches.get(i), unavailable(reason, cause));
+            String reason = task.foundCorruptBlock()
+                    ? task.describeFailure()
+                    : "the state machine failed with " + UserExceptions.describe(cause);
+            // The exception may quote any command of its batch, so only the caller of a lone command gets it.
+            long index = task.loneCommandIndex();
+            for (ProposalBatch each : task.batches) {
+                boolean isCulprit = each.count() == 1 && each.firstIndex() == index;
+                failAppended(each, unavailable(reason, isCulprit ? cause : null));
             }
             task.lookups.forEach(lookup -> abandon(lookup, unavailable(reason, null)));
         }

@@ -187,9 +187,9 @@ final class Preparations {
 
     private static @Nullable Attempt attemptOf(Proposal proposal) {
         byte[] payload = proposal.payload();
-        return proposal.kind() == EntryKind.SESSION
-                        && SessionEntry.operation(payload, 0, payload.length) == SessionEntry.COMMAND
-                ? new Attempt(SessionEntry.sessionId(payload, 0), SessionEntry.sequence(payload, 0))
+        int offset = proposal.offset();
+        return proposal.sessionOperation() == SessionEntry.COMMAND
+                ? new Attempt(SessionEntry.sessionId(payload, offset), SessionEntry.sequence(payload, offset))
                 : null;
     }
 }

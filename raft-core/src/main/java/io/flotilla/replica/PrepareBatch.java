@@ -113,7 +113,8 @@ final class PrepareBatch implements Preparation {
         while (reached < slots.size()) {
             Slot slot = slots.get(reached++);
             if (slot.isNewCommand
-                    && (slot.proposal.kind() != EntryKind.SESSION || machine.wouldRun(slot.proposal.payload()))) {
+                    && (slot.proposal.kind() != EntryKind.SESSION
+                            || machine.wouldRun(slot.proposal.payload(), slot.proposal.offset()))) {
                 return true;
             }
         }
@@ -123,7 +124,7 @@ final class PrepareBatch implements Preparation {
     @Override
     public ByteBuffer command() {
         Proposal proposal = slots.get(reached - 1).proposal;
-        return ByteBuffer.wrap(proposal.payload(), headerLength(proposal), proposal.commandLength())
+        return ByteBuffer.wrap(proposal.payload(), proposal.offset() + headerLength(proposal), proposal.commandLength())
                 .slice()
                 .asReadOnlyBuffer();
     }
@@ -135,9 +136,9 @@ final class PrepareBatch implements Preparation {
         return proposal.kind() != EntryKind.SESSION
                 ? null
                 : new Position(
-                        SessionEntry.sessionId(entry, 0),
-                        SessionEntry.sequence(entry, 0),
-                        SessionEntry.lowestNeeded(entry, 0));
+                        SessionEntry.sessionId(entry, proposal.offset()),
+                        SessionEntry.sequence(entry, proposal.offset()),
+                        SessionEntry.lowestNeeded(entry, proposal.offset()));
     }
 
     @Override
@@ -150,7 +151,8 @@ final class PrepareBatch implements Preparation {
         int header = headerLength(slot.proposal);
         byte[] payload = command;
         if (header > 0) {
-            payload = Arrays.copyOf(slot.proposal.payload(), header + command.length);
+            int offset = slot.proposal.offset();
+            payload = Arrays.copyOfRange(slot.proposal.payload(), offset, offset + header + command.length);
             System.arraycopy(command, 0, payload, header, command.length);
         }
         slot.payload = payload;
@@ -160,6 +162,6 @@ final class PrepareBatch implements Preparation {
     }
 
     private static int headerLength(Proposal proposal) {
-        return proposal.payload().length - proposal.commandLength();
+        return proposal.payload().length - proposal.offset() - proposal.commandLength();
     }
 }

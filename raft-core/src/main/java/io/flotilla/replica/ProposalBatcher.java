@@ -11,6 +11,7 @@ import io.flotilla.request.Measurements;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ProposalBatch;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -110,7 +111,9 @@ public final class ProposalBatcher {
             throw new IllegalStateException("a large command has passed the gate of a group without that feature");
         }
         Proposal proposal = pending.waiting().removeFirst();
-        byte[] payload = proposal.payload();
+        byte[] payload = proposal.offset() == 0
+                ? proposal.payload()
+                : Arrays.copyOfRange(proposal.payload(), proposal.offset(), proposal.payload().length);
         long timeMs = clock == null ? -1 : clock.nowMs();
         int partBytes = Math.min(services.host().maxPartBytes(), Math.max(MIN_PART_BYTES, raft.blockBytes()));
         List<EntryBlock> parts = new LargeCommand.Whole(

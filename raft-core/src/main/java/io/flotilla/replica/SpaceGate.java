@@ -85,8 +85,7 @@ final class SpaceGate {
         if (proposal.kind() == EntryKind.TIMER) {
             return ReserveUse.HALF; // a timer that repeats can add data without end
         }
-        if (proposal.kind() == EntryKind.SESSION
-                && SessionEntry.operation(payload, 0, payload.length) != SessionEntry.COMMAND) {
+        if (proposal.kind() == EntryKind.SESSION && proposal.sessionOperation() != SessionEntry.COMMAND) {
             return ReserveUse.MOST; // the commands that may use the reserve need their session
         }
         ReserveUse own = machine.reserveUse(

@@ -1,13 +1,11 @@
 package io.flotilla.replica;
 
-import io.flotilla.model.internal.EntryKind;
 import io.flotilla.model.internal.SessionEntry;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ProposalBatch;
 import io.flotilla.request.Run;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,8 +16,7 @@ import java.util.TreeMap;
  * would queue behind the first on a link or disk that is already too slow, and time out too. Owned by the step worker.
  */
 final class TimedOutCommands {
-    @SuppressWarnings("ArrayRecordComponent") // instances are never compared
-    private record Slot(ProposalBatch batch, int position, byte[] entry) {}
+    private record Slot(ProposalBatch batch, int position, ByteBuffer entry) {}
 
     private final Map<ByteBuffer, Slot> byHeader = new TreeMap<>();
     private final Map<ProposalBatch, List<ByteBuffer>> headersByBatch = new LinkedHashMap<>();
@@ -33,11 +30,11 @@ final class TimedOutCommands {
             }
             Run run = proposal.run();
             if (run == null) {
-                add(new Slot(batch, i, proposal.payload()));
+                add(new Slot(batch, i, entryOf(proposal)));
             } else if (!proposal.isDone() && (i == 0 || !batch.proposal(i - 1).equals(proposal))) {
                 List<byte[]> entries = run.commands().entries(0, run.count());
                 for (int position = 0; position < entries.size(); position++) {
-                    add(new Slot(batch, i + position, entries.get(position)));
+                    add(new Slot(batch, i + position, ByteBuffer.wrap(entries.get(position))));
                 }
             }
         }
@@ -59,8 +56,8 @@ final class TimedOutCommands {
 
     /** Puts a proposal in the place of its earlier attempt, if that attempt's whole batch is uncommitted. */
     boolean tryReplace(Proposal retry, long commitIndex) {
-        Slot slot = isSessionCommand(retry) ? byHeader.remove(header(retry.payload())) : null;
-        if (slot == null || slot.batch.firstIndex() <= commitIndex || !Arrays.equals(slot.entry, retry.payload())) {
+        Slot slot = isSessionCommand(retry) ? byHeader.remove(header(entryOf(retry))) : null;
+        if (slot == null || slot.batch.firstIndex() <= commitIndex || !slot.entry.equals(entryOf(retry))) {
             return false;
         }
         retry.releasePermit(); // the batch holds the earlier attempt's permit
@@ -69,11 +66,14 @@ final class TimedOutCommands {
     }
 
     private static boolean isSessionCommand(Proposal proposal) {
-        return proposal.kind() == EntryKind.SESSION
-                && SessionEntry.operation(proposal.payload(), 0, proposal.payload().length) == SessionEntry.COMMAND;
+        return proposal.sessionOperation() == SessionEntry.COMMAND;
     }
 
-    private static ByteBuffer header(byte[] entry) {
-        return ByteBuffer.wrap(entry, 0, SessionEntry.HEADER_LENGTH);
+    private static ByteBuffer entryOf(Proposal proposal) {
+        return ByteBuffer.wrap(proposal.payload()).position(proposal.offset()).slice();
+    }
+
+    private static ByteBuffer header(ByteBuffer entry) {
+        return entry.slice(0, SessionEntry.HEADER_LENGTH);
     }
 }

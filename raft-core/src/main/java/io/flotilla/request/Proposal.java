@@ -26,14 +26,24 @@ public sealed class Proposal extends RoutedRequest<ProposalResult>
         this.payload = payload;
     }
 
-    /** The command; read only. For a {@linkplain #run run}, it is the first one. */
+    /** The array whose end, from {@link #offset} on, is the payload; read only. Of a run, it has the first command. */
     public byte[] payload() {
         return payload;
     }
 
+    /** 0, or {@link io.flotilla.model.internal.EntryBlockBuilder#HEADROOM} if the array can become a block. */
+    public int offset() {
+        return 0;
+    }
+
     /** The length of the payload in bytes, without a session header. */
     public int commandLength() {
-        return payload.length - (kind == EntryKind.SESSION ? SessionEntry.HEADER_LENGTH : 0);
+        return payload.length - offset() - (kind == EntryKind.SESSION ? SessionEntry.HEADER_LENGTH : 0);
+    }
+
+    /** The {@link SessionEntry#operation}; 0 for another kind of entry. */
+    public final byte sessionOperation() {
+        return kind == EntryKind.SESSION ? SessionEntry.operation(payload, offset(), payload.length - offset()) : 0;
     }
 
     /** The number of log entries that it becomes, unless it is large. */
@@ -45,7 +55,7 @@ public sealed class Proposal extends RoutedRequest<ProposalResult>
     /** The total length of the payloads of those entries, in bytes. */
     public final int entriesLength() {
         Run run = run();
-        return run == null ? payload.length : run.commands().entriesLength();
+        return run == null ? payload.length - offset() : run.commands().entriesLength();
     }
 
     /** Whether the command fits neither in one entry nor in one frame. */
@@ -55,15 +65,14 @@ public sealed class Proposal extends RoutedRequest<ProposalResult>
     }
 
     public boolean opensSession() {
-        return kind == EntryKind.SESSION && SessionEntry.isOpening(payload);
+        return sessionOperation() == SessionEntry.OPEN;
     }
 
     /** Whether a caller closes its managed session, which would otherwise expire. */
     public boolean isClosingByCaller() {
-        return kind == EntryKind.SESSION
+        return sessionOperation() == SessionEntry.CLOSE
                 && !(this instanceof FencedProposal)
-                && SessionEntry.operation(payload, 0, payload.length) == SessionEntry.CLOSE
-                && SessionEntry.isManaged(SessionEntry.token(payload, 0));
+                && SessionEntry.isManaged(SessionEntry.token(payload, offset()));
     }
 
     public byte kind() {
@@ -91,6 +100,6 @@ public sealed class Proposal extends RoutedRequest<ProposalResult>
 
     @Override
     int payloadBytes() {
-        return payload.length;
+        return payload.length - offset();
     }
 }

@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * {@link Run}, and weighs as much as the single attempts would.
  */
 public final class SessionAttempt extends Proposal {
+    private final int offset;
+
     /** Null unless the command keeps its order. */
     private @Nullable CommandPath path;
 
@@ -29,12 +31,18 @@ public final class SessionAttempt extends Proposal {
     /** What the run adds to the first command's weight. */
     private int runBytes;
 
-    public SessionAttempt(long groupId, byte[] entry, long timeoutNs) {
-        this(groupId, entry, timeoutNs, Routing.FORWARD);
+    /** @param offset see {@link #offset} */
+    public SessionAttempt(long groupId, byte[] bytes, int offset, long timeoutNs) {
+        this(groupId, bytes, offset, timeoutNs, Routing.FORWARD);
     }
 
     public SessionAttempt(long groupId, byte[] entry, long timeoutNs, Routing routing) {
-        super(groupId, EntryKind.SESSION, entry, timeoutNs, routing, 0);
+        this(groupId, entry, 0, timeoutNs, routing);
+    }
+
+    private SessionAttempt(long groupId, byte[] bytes, int offset, long timeoutNs, Routing routing) {
+        super(groupId, EntryKind.SESSION, bytes, timeoutNs, routing, 0);
+        this.offset = offset;
     }
 
     /** A client's attempt on its relay. It does not wait for a leader, and may be a repetition. */
@@ -92,6 +100,11 @@ public final class SessionAttempt extends Proposal {
     void setRun(Run whole) {
         run = whole;
         runBytes = entriesLength() - payload().length + (whole.count() - 1) * OVERHEAD_BYTES;
+    }
+
+    @Override
+    public int offset() {
+        return offset;
     }
 
     @Override

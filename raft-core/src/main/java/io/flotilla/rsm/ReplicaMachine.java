@@ -248,9 +248,9 @@ public final class ReplicaMachine {
     }
 
     /** Whether a session command would run if it were the next entry. Threading as for {@link #apply}. */
-    public boolean wouldRun(byte[] sessionEntry) {
+    public boolean wouldRun(byte[] sessionEntry, int offset) {
         SessionFilter filter = sessions;
-        return filter != null && filter.table().wouldRun(sessionEntry);
+        return filter != null && filter.table().wouldRun(sessionEntry, offset);
     }
 
     public boolean isLeaderAware() {
@@ -581,6 +581,12 @@ public final class ReplicaMachine {
     public long readingIndex() {
         BlockCommands commands = reused;
         return commands == null ? 0 : commands.cursorIndex();
+    }
+
+    /** The index of the last batch's command, if that batch had only one; otherwise 0. Call it after {@link #apply}. */
+    public long loneCommandIndex() {
+        BlockCommands commands = reused;
+        return commands != null && commands.count() == 1 ? commands.lastIndex() : 0;
     }
 
     /** Answers a query from the present state, and never asks the state machine to end early. */

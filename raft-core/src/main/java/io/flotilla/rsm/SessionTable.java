@@ -243,11 +243,11 @@ public final class SessionTable {
     }
 
     /** Whether this session command would reach the state machine if it were the next entry. */
-    boolean wouldRun(byte[] entry) {
-        Session session = find(SessionEntry.sessionId(entry, 0));
+    boolean wouldRun(byte[] entry, int offset) {
+        Session session = find(SessionEntry.sessionId(entry, offset));
         return session != null
-                && session.token == SessionEntry.token(entry, 0)
-                && session.verdictOn(SessionEntry.sequence(entry, 0)) == Verdict.RUN;
+                && session.token == SessionEntry.token(entry, offset)
+                && session.verdictOn(SessionEntry.sequence(entry, offset)) == Verdict.RUN;
     }
 
     /** Passes on the id and the token of each managed session that has had no entry after {@code index}, by id. */

@@ -295,7 +295,7 @@ class FeatureFormatsTest {
         assertThat(SessionEntry.encode(SessionEntry.CLOSE, 5, TOKEN, new byte[0]))
                 .isEqualTo(golden("session close"));
         byte[] command = SessionEntry.encode(SessionEntry.COMMAND, 5, TOKEN, TAIL);
-        SessionEntry.putSequence(command, 1090, 800);
+        SessionEntry.putSequence(command, 0, 1090, 800);
         assertThat(command).isEqualTo(golden("session command"));
         assertThat(SessionEntry.token(command, 0)).isEqualTo(TOKEN);
         assertThat(SessionEntry.lowestNeeded(command, 0)).isEqualTo(800);

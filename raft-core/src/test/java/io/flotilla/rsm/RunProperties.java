@@ -142,7 +142,7 @@ class RunProperties {
 
         private void append(Step step, long first) throws Exception {
             byte[] head = SessionEntry.encode(SessionEntry.COMMAND, 1, 9, command(first, step));
-            SessionEntry.putSequence(head, first, 1);
+            SessionEntry.putSequence(head, 0, first, 1);
             RunCommands run = RunCommands.startingWith(head, step.has(0) ? 13 * step.count : 0);
             for (int i = 1; i < step.count; i++) {
                 run.add(command(first + i, step));
@@ -177,7 +177,7 @@ class RunProperties {
                 boolean packs = step.has(2) && !isPlanted;
                 var writer = PackedBlocks.Writer.of(run.count(), run.entriesLength(), packs, step.has(0) ? 5 : -1);
                 if (step.action == Action.SPLIT || isPlanted) {
-                    entries.forEach(writer::add);
+                    entries.forEach(entry -> writer.add(entry, 0));
                 } else {
                     writer.add(run);
                 }
@@ -192,7 +192,7 @@ class RunProperties {
             if (mistake == Mistake.LAST_COMMAND_RUNS_TWICE
                     && action == Action.REPEAT
                     && ranAt.containsKey(SessionEntry.sequence(entries.getLast(), 0))) {
-                SessionEntry.putSequence(entries.getLast(), nextSequence, 1);
+                SessionEntry.putSequence(entries.getLast(), 0, nextSequence, 1);
                 return true;
             } else if (mistake == Mistake.SPLIT_SWAPS_RESULTS && action == Action.SPLIT) {
                 Collections.swap(entries, 0, 1);

@@ -139,7 +139,7 @@ class SessionResultsTest {
 
     private Verdict apply(byte operation, long session, long sequence, long lowestNeeded) {
         byte[] entry = SessionEntry.encode(operation, session, 7, new byte[0]);
-        SessionEntry.putSequence(entry, sequence, lowestNeeded);
+        SessionEntry.putSequence(entry, 0, sequence, lowestNeeded);
         return table.apply(++index, entry, 0, entry.length);
     }
 }

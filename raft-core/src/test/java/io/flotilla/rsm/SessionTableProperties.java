@@ -51,7 +51,7 @@ class SessionTableProperties {
 
     private static Verdict apply(SessionTable table, byte operation, long sequence) {
         byte[] entry = SessionEntry.encode(operation, 1, 7, new byte[0]);
-        SessionEntry.putSequence(entry, sequence, Math.max(1, sequence - 2 * SESSION_WINDOW));
+        SessionEntry.putSequence(entry, 0, sequence, Math.max(1, sequence - 2 * SESSION_WINDOW));
         return table.apply(1, entry, 0, entry.length);
     }
 }

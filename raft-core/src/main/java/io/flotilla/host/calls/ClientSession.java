@@ -95,8 +95,9 @@ final class ClientSession implements Session {
     @Override
     public CompletableFuture<ProposalResult> propose(byte[] payload, Duration timeout) {
         long timeoutNs = Request.timeoutNs(timeout);
+        int offset = requests.headroom(payload.length);
         try {
-            return send(new Command(requireEntry(payload, IN_FLIGHT), false), timeoutNs);
+            return send(new Command(requireEntry(payload, offset, IN_FLIGHT), offset, false), timeoutNs);
         } catch (FlotillaException e) {
             return requests.metrics().countRefusal(HostMetrics.Operation.PROPOSAL, e);
         }
@@ -104,7 +105,7 @@ final class ClientSession implements Session {
 
     @Override
     public SessionCommand prepare(byte[] payload) {
-        byte[] entry = requireEntry(payload, REPEATABLE);
+        byte[] entry = requireEntry(payload, 0, REPEATABLE);
         return SessionCommand.fromBytes(ByteBuffer.allocate(Long.BYTES + entry.length)
                 .putLong(groupId)
                 .put(entry)
@@ -125,7 +126,7 @@ final class ClientSession implements Session {
                     command + " belongs to another session; repeat it with NodeHost.propose"));
         }
         setState(command.sequence(), IN_FLIGHT);
-        return send(new Command(entry, true), timeoutNs);
+        return send(new Command(entry, 0, true), timeoutNs);
     }
 
     @Override
@@ -138,8 +139,8 @@ final class ClientSession implements Session {
                 result -> null);
     }
 
-    private byte[] requireEntry(byte[] payload, byte state) {
-        byte[] entry = tryNewEntry(payload, state, true);
+    private byte[] requireEntry(byte[] payload, int offset, byte state) {
+        byte[] entry = tryNewEntry(payload, offset, state, true);
         if (entry == null) {
             throw new FlotillaException.Busy("session " + id + " of group " + groupId + " has reached its window of "
                     + Limits.SESSION_WINDOW + " proposals; wait for the oldest");
@@ -147,20 +148,20 @@ final class ClientSession implements Session {
         return entry;
     }
 
-    private byte @Nullable [] tryNewEntry(byte[] payload, byte state, boolean isNext) {
+    private byte @Nullable [] tryNewEntry(byte[] payload, int offset, byte state, boolean isNext) {
         if (payload.length > requests.limits().maxSessionBytes()) {
             throw MessageLimits.tooBig(payload.length, requests.limits().maxSessionBytes());
         }
         requireOpen();
         byte[] entry = state == IN_FLIGHT && RequestPort.isLarge(payload.length)
-                ? requests.copyLarge(groupId, payload.length, () -> encode(payload))
-                : encode(payload);
+                ? requests.copyLarge(groupId, payload.length, () -> encode(payload, offset))
+                : encode(payload, offset);
         synchronized (lock) {
             requireOpen(); // no command may start in a session that was dropped meanwhile
             if (!mayStart(isNext)) {
                 return null;
             }
-            SessionEntry.putSequence(entry, takeSequence(state), lowest);
+            SessionEntry.putSequence(entry, offset, takeSequence(state), lowest);
         }
         return entry;
     }
@@ -304,8 +305,8 @@ final class ClientSession implements Session {
         latencyNs = before + (sampleNs - before) / LATENCY_SAMPLES;
     }
 
-    private byte[] encode(byte[] payload) {
-        return SessionEntry.encode(SessionEntry.COMMAND, id, token, payload);
+    private byte[] encode(byte[] payload, int offset) {
+        return SessionEntry.encode(SessionEntry.COMMAND, id, token, payload, offset);
     }
 
     long id() {
@@ -326,17 +327,18 @@ final class ClientSession implements Session {
      */
     @Nullable
     SessionProposal tryNewProposal(ManagedProposal call, byte[] payload, boolean isNext) {
-        byte[] entry = tryNewEntry(payload, IN_FLIGHT, isNext);
+        int offset = requests.headroom(payload.length);
+        byte[] entry = tryNewEntry(payload, offset, IN_FLIGHT, isNext);
         if (entry == null) {
             return null;
         }
-        Command command = newCommand(entry, call);
+        Command command = newCommand(entry, offset, call);
         command.call = payload.length <= RunCommands.MAX_COMMAND_BYTES ? call : null;
         return command;
     }
 
-    private Command newCommand(byte[] entry, ManagedProposal call) {
-        return call.isOrdered() ? new OrderedCommand(entry) : new Command(entry, false);
+    private Command newCommand(byte[] entry, int offset, ManagedProposal call) {
+        return call.isOrdered() ? new OrderedCommand(entry, offset) : new Command(entry, offset, false);
     }
 
     private CompletableFuture<ProposalResult> send(SessionProposal proposal, long timeoutNs) {
@@ -390,11 +392,12 @@ final class ClientSession implements Session {
         private @Nullable SessionAttempt firstAttempt;
 
         /** A prepared command may have been proposed before, here or elsewhere. */
-        Command(byte[] entry, boolean prepared) {
+        Command(byte[] entry, int offset, boolean prepared) {
             super(
                     ClientSession.this.requests,
                     ClientSession.this.groupId,
                     entry,
+                    offset,
                     prepared ? Effect.POSSIBLE : Effect.NONE_YET);
             this.prepared = prepared;
         }
@@ -477,7 +480,7 @@ final class ClientSession implements Session {
             List<Command> commands = new ArrayList<>(calls.size());
             List<SessionAttempt> attempts = new ArrayList<>(calls.size());
             for (int i = 0; i < calls.size(); i++) {
-                commands.add(newCommand(entries.get(i), calls.get(i)));
+                commands.add(newCommand(entries.get(i), 0, calls.get(i)));
                 attempts.add(calls.get(i).continueAlone(ClientSession.this, commands.getLast(), startNs));
             }
             synchronized (lock) {
@@ -514,8 +517,8 @@ final class ClientSession implements Session {
     private final class OrderedCommand extends Command {
         private final CommandOrder.Place place = new CommandOrder.Place(this);
 
-        OrderedCommand(byte[] entry) {
-            super(entry, false);
+        OrderedCommand(byte[] entry, int offset) {
+            super(entry, offset, false);
         }
 
         @Override

@@ -5,6 +5,7 @@ import io.flotilla.HostMetrics;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
+import io.flotilla.config.Limits;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.flow.Timings;
 import io.flotilla.engine.routing.RoutingErrors;
@@ -14,6 +15,7 @@ import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.host.replicas.ReplicaLifecycle;
 import io.flotilla.host.replicas.ReplicaStarter;
 import io.flotilla.model.Membership;
+import io.flotilla.model.internal.EntryBlockBuilder;
 import io.flotilla.model.internal.EntryKind;
 import io.flotilla.replica.MembershipTargets;
 import io.flotilla.replica.ReplicaHandle;
@@ -185,6 +187,13 @@ public final class RequestIntake implements RequestPort {
     @Override
     public void runCallback(Runnable task) {
         engine.threads().runCallback(task);
+    }
+
+    @Override
+    public int headroom(int commandLength) {
+        return commandLength >= EntryBlockBuilder.OWN_BLOCK_BYTES && commandLength <= Limits.MAX_SESSION_PAYLOAD_BYTES
+                ? EntryBlockBuilder.HEADROOM
+                : 0;
     }
 
     @Override

@@ -57,6 +57,9 @@ public interface RequestPort {
 
     MessageLimits limits();
 
+    /** The {@link io.flotilla.request.Proposal#offset} for a session's command of that many bytes. */
+    int headroom(int commandLength);
+
     Measurements metrics();
 
     long nowNs();

@@ -13,18 +13,26 @@ import java.util.Arrays;
  * timeout, because a repetition would only queue behind a slow entry. The router ends the attempt if it is lost.
  */
 public class SessionProposal extends RetriedRequest<ProposalResult> {
+    /** The entry fills this array from {@link #offset} on. */
     private final byte[] entry;
+
+    private final int offset;
     private boolean usesReserve;
     private int attempts;
 
     public SessionProposal(RequestPort requests, long groupId, byte[] entry, Effect effect) {
+        this(requests, groupId, entry, 0, effect);
+    }
+
+    SessionProposal(RequestPort requests, long groupId, byte[] entry, int offset, Effect effect) {
         super(requests, groupId, effect);
         this.entry = entry;
+        this.offset = offset;
     }
 
     @Override
     protected final SessionAttempt newAttempt(long timeoutNs) {
-        SessionAttempt attempt = new SessionAttempt(groupId, entry, timeoutNs);
+        SessionAttempt attempt = new SessionAttempt(groupId, entry, offset, timeoutNs);
         attempt.setUsesReserve(usesReserve);
         if (attempts++ > 0 && isAwaited()) {
             attempt.allowOverdraft();
@@ -74,7 +82,7 @@ public class SessionProposal extends RetriedRequest<ProposalResult> {
     }
 
     private boolean isLarge() {
-        return Timings.transferAllowanceNs(entry.length) > 0;
+        return Timings.transferAllowanceNs(entry.length - offset) > 0;
     }
 
     /** Starts the proposal with an attempt that is part of a run, and so is not offered. Returns that attempt. */
@@ -85,7 +93,7 @@ public class SessionProposal extends RetriedRequest<ProposalResult> {
     }
 
     final long sequence() {
-        return SessionEntry.sequence(entry, 0);
+        return SessionEntry.sequence(entry, offset);
     }
 
     /** The error for a command that is not repeated, because a later one has been applied. */
@@ -98,6 +106,6 @@ public class SessionProposal extends RetriedRequest<ProposalResult> {
 
     /** Returns a copy of the user's command. */
     final byte[] command() {
-        return Arrays.copyOfRange(entry, SessionEntry.HEADER_LENGTH, entry.length);
+        return Arrays.copyOfRange(entry, offset + SessionEntry.HEADER_LENGTH, entry.length);
     }
 }

@@ -172,6 +172,11 @@ final class ClientIntake implements RequestPort {
     }
 
     @Override
+    public int headroom(int commandLength) {
+        return 0; // a client builds no block
+    }
+
+    @Override
     public MessageLimits limits() {
         return limits;
     }

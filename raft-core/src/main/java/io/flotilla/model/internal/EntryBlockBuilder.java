@@ -5,12 +5,19 @@ import io.flotilla.model.EntryBlock;
 import java.nio.ByteOrder;
 import java.util.List;
 import org.agrona.BitUtil;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Builds entry blocks. Reusable: {@link #build} copies the entries into an array of the exact size and resets the
  * builder. Not thread safe.
  */
 public final class EntryBlockBuilder {
+    /** From this length, a block of its own costs less than a copy into a shared block. */
+    public static final int OWN_BLOCK_BYTES = 48 << 10;
+
+    /** The bytes before the first payload of a block. */
+    public static final int HEADROOM = EntryBlock.HEADER_LENGTH + EntryBlock.ENTRY_HEADER_LENGTH;
+
     private static final ByteOrder LE = ByteOrder.LITTLE_ENDIAN;
     private static final int INITIAL_CAPACITY = 4096;
 
@@ -38,6 +45,20 @@ public final class EntryBlockBuilder {
     /** A block of one entry. */
     public static EntryBlock single(byte kind, byte[] payload, long index, long term, long groupUid) {
         return of(kind, List.of(payload), index, term, groupUid);
+    }
+
+    /**
+     * Turns an array into a block of one entry, by filling the {@link #HEADROOM} before its payload.
+     *
+     * @return null if the array is a block already, which a log may still hold
+     */
+    public static @Nullable EntryBlock tryAdopt(byte kind, byte[] bytes, long index, long term, long groupUid) {
+        if (bytes[EntryBlock.VERSION_OFFSET] != 0) {
+            return null;
+        }
+        new ByteView(bytes).putInt(EntryBlock.HEADER_LENGTH, bytes.length - HEADROOM, LE);
+        bytes[EntryBlock.HEADER_LENGTH + EntryBlock.ENTRY_KIND_OFFSET] = kind;
+        return withHeader(bytes, index, 1, term, groupUid);
     }
 
     /** A block of one or more entries of the same kind. Copies each payload once. */

@@ -110,11 +110,12 @@ public final class PackedBlocks {
             return new Writer(new byte[packs ? (int) length(size, count) : HEADER_LENGTH + size], packs, kind, timeMs);
         }
 
-        public void add(byte[] entry) {
-            shareHeader(entry, 0);
-            int from = packs ? SessionEntry.HEADER_LENGTH : 0;
-            beginEntry(entry.length - from);
-            endEntry(entry, from, entry.length - from);
+        /** Adds the entry that fills the array from {@code offset} on. */
+        public void add(byte[] source, int offset) {
+            shareHeader(source, offset);
+            int from = offset + (packs ? SessionEntry.HEADER_LENGTH : 0);
+            beginEntry(source.length - from);
+            endEntry(source, from, source.length - from);
         }
 
         public void add(RunCommands run) {

@@ -47,23 +47,24 @@ public final class SessionEntry {
         return (token & TAG_MASK) == MANAGED_TAG;
     }
 
-    public static boolean isOpening(byte[] entry) {
-        return operation(entry, 0, entry.length) == OPEN;
-    }
-
     /** Returns an entry with a copy of {@code command} and no sequence number yet. */
     public static byte[] encode(byte operation, long sessionId, long token, byte[] command) {
-        byte[] entry = new byte[HEADER_LENGTH + command.length];
-        entry[0] = operation;
-        LONG.set(entry, ID_OFFSET, sessionId);
-        LONG.set(entry, TOKEN_OFFSET, token);
-        System.arraycopy(command, 0, entry, HEADER_LENGTH, command.length);
-        return entry;
+        return encode(operation, sessionId, token, command, 0);
     }
 
-    public static void putSequence(byte[] entry, long sequence, long lowestNeeded) {
-        LONG.set(entry, SEQUENCE_OFFSET, sequence);
-        CHAR.set(entry, DISTANCE_OFFSET, (char) (sequence - lowestNeeded));
+    /** As above, but the entry starts at {@code offset} of the returned array. */
+    public static byte[] encode(byte operation, long sessionId, long token, byte[] command, int offset) {
+        byte[] bytes = new byte[offset + HEADER_LENGTH + command.length];
+        bytes[offset] = operation;
+        LONG.set(bytes, offset + ID_OFFSET, sessionId);
+        LONG.set(bytes, offset + TOKEN_OFFSET, token);
+        System.arraycopy(command, 0, bytes, offset + HEADER_LENGTH, command.length);
+        return bytes;
+    }
+
+    public static void putSequence(byte[] bytes, int offset, long sequence, long lowestNeeded) {
+        LONG.set(bytes, offset + SEQUENCE_OFFSET, sequence);
+        CHAR.set(bytes, offset + DISTANCE_OFFSET, (char) (sequence - lowestNeeded));
     }
 
     /** Copies a command's header, and raises its sequence number by {@code later}. The lowest needed one stays. */

@@ -9,7 +9,11 @@ import io.flotilla.FlotillaException;
 import io.flotilla.GroupCaller;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
 import io.flotilla.fleet.Fleet;
+import io.flotilla.model.EntryBlock;
+import io.flotilla.model.internal.EntryBlockBuilder;
+import io.flotilla.model.internal.EntryKind;
 import io.flotilla.model.internal.RunCommands;
 import io.flotilla.model.internal.SessionEntry;
 import io.flotilla.sim.ClientProcess;
@@ -17,6 +21,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
@@ -121,6 +126,64 @@ class RunTest {
         assertSucceed(calls, 2);
         assertThat(fleet.await(caller.propose(1, command(0, 4), TIMEOUT)).value())
                 .isEqualTo(102);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"h1", "h2", "h4"})
+    void longCommandsAreRepeatedWithoutADuplicate(String name) {
+        GroupCaller caller = caller(name);
+        fleet.stage.setDelay("h2", "h1", 20);
+        fleet.stage.setDelay("h3", "h1", 20);
+        long lastIndex = fleet.host(1).info(1).lastIndex();
+        List<CompletableFuture<ProposalResult>> calls = IntStream.range(0, 20)
+                .mapToObj(i -> caller.sessions().propose(1, command(i, i % 3 == 0 ? 4 : 50_000), LONG))
+                .toList();
+        fleet.until(() -> fleet.host(3).info(1).lastIndex() > lastIndex);
+
+        fleet.crash(3);
+        fleet.stage.setDelay("h2", "h1", 5_000);
+        fleet.stage.runFor(4_000);
+        fleet.stage.setDelay("h2", "h1", 0); // the held messages now arrive after newer ones
+
+        for (int i = 0; i < calls.size(); i++) {
+            assertThat(fleet.await(calls.get(i)).data()).startsWith(command(i, 4));
+        }
+        assertThat(fleet.await(caller.propose(1, command(0, 4), LONG)).value())
+                .as("each was applied once")
+                .isEqualTo(22);
+    }
+
+    @Test
+    void arrayOfALongCommandBecomesABlockOnlyOnce() {
+        byte[] command = command(7, EntryBlockBuilder.OWN_BLOCK_BYTES);
+        byte[] entry = SessionEntry.encode(SessionEntry.COMMAND, 1, 2, command);
+        byte[] array = SessionEntry.encode(SessionEntry.COMMAND, 1, 2, command, EntryBlockBuilder.HEADROOM);
+
+        EntryBlock block = EntryBlockBuilder.tryAdopt(EntryKind.SESSION, array, 5, 3, 9);
+
+        assertThat(EntryBlockBuilder.tryAdopt(EntryKind.SESSION, array, 6, 4, 9))
+                .isNull();
+        assertThat(Objects.requireNonNull(block).bytes())
+                .isSameAs(array)
+                .isEqualTo(EntryBlockBuilder.single(EntryKind.SESSION, entry, 5, 3, 9)
+                        .bytes());
+    }
+
+    @Test
+    void callersOfAFailedBatchGetOnlyTheClassOfItsException() {
+        GroupCaller caller = caller("h1");
+        service.throwing.add("h1");
+
+        List<CompletableFuture<ProposalResult>> calls = IntStream.range(0, 2)
+                .mapToObj(i -> caller.propose(1, command(i, 4), LONG, Routing.LOCAL_ONLY))
+                .toList();
+
+        for (CompletableFuture<ProposalResult> call : calls) {
+            assertThat(fleet.failure(call))
+                    .hasMessageContaining("IllegalStateException")
+                    .hasMessageNotContaining("planted")
+                    .hasNoCause();
+        }
     }
 
     @Test
