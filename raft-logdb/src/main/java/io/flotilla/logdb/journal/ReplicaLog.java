@@ -173,8 +173,9 @@ final class ReplicaLog {
         }
     }
 
-    /** Resets the Raft state to that of a new replica. The count of stored records stays. */
+    /** Resets a log without blocks to that of a new replica. The count of stored records stays. */
     void reset() {
+        blocks = NONE;
         terms = new TermRuns(0, 0);
         groupUid = 0;
         term = 0;
