@@ -46,9 +46,10 @@ public interface TransportListener {
 
     /**
      * The host's process has probably ended: the outbound connection broke, the same address has refused a new TCP
-     * connection, and the host's own connection to this one is closed too. Called at most once for each connection that
-     * broke, and after the last {@link #onFrame} of the closed connection. The engine then replaces that host's leaders
-     * at once. With a transport that never calls this, it waits for the election timeout.
+     * connection or closed it before any handshake, and the host's own connection to this one is closed too. Called at
+     * most once for each connection that broke, and after the last {@link #onFrame} of the closed connection. The
+     * engine then replaces that host's leaders at once. With a transport that never calls this, it waits for the
+     * election timeout.
      */
     default void onConnectionRefused(String hostId) {}
 

@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.spi.Transport;
 import io.flotilla.spi.TransportException;
 import io.flotilla.testkit.RecordingListener;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -12,6 +16,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** When host {@code a} reports that the process of host {@code b} has ended. */
 @Tag("slow")
@@ -89,6 +95,37 @@ class ConnectionRefusedTest {
 
         dialler.close();
         Waiting.until("the refusal is reported", () -> refusals.get() == 1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void proxyThatAcceptsAndThenClosesCountsAsARefusal(boolean resets) throws Exception {
+        Transport a = start("a", ANY_PORT, atA);
+        Transport port = startB(ANY_PORT);
+        Transport dialler = startB(ANY_PORT);
+        connect(dialler, "a", a);
+        connect(a, "b", port);
+        int number = Integer.parseInt(port.localAddress().substring("127.0.0.1:".length()));
+        port.close();
+
+        try (ServerSocket proxy = new ServerSocket(number, 50, InetAddress.getLoopbackAddress())) {
+            Thread.ofVirtual().start(() -> closeEach(proxy, resets));
+            awaitFailedDials();
+            assertThat(refusals).as("while the host's own connection is open").hasValue(0);
+
+            dialler.close();
+            Waiting.until("the refusal is reported", () -> refusals.get() == 1);
+        }
+    }
+
+    private static void closeEach(ServerSocket proxy, boolean resets) {
+        while (!proxy.isClosed()) {
+            try (Socket accepted = proxy.accept()) {
+                accepted.setSoLinger(resets, 0);
+            } catch (IOException e) {
+                // The test has closed the proxy, or the dialler this connection.
+            }
+        }
     }
 
     @Test
