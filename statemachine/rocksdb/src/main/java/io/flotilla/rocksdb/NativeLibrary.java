@@ -1,16 +1,10 @@
 package io.flotilla.rocksdb;
 
-import io.flotilla.statemachine.directory.Directories;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import org.rocksdb.NativeLibraryLoader;
 import org.rocksdb.RocksDB;
 
-/**
- * Loads RocksDB's native library, and deletes its extracted copy at once. RocksDB deletes the copy only at a normal
- * exit, so every killed process would leave one behind.
- */
+/** Loads RocksDB's native library, and checks its version and its class loader. */
 final class NativeLibrary {
     private static final int MIN_MAJOR = 11;
     private static final int MIN_MINOR = 8;
@@ -51,12 +45,12 @@ final class NativeLibrary {
     }
 
     private static void loadOnce() {
-        // In that variable's directory, the copy has a fixed name, and each start replaces it.
-        if (RocksDB.rocksdbVersion() == null && System.getenv("ROCKSDB_SHAREDLIB_DIR") == null) {
+        if (RocksDB.rocksdbVersion() == null) {
+            String base = System.getenv().getOrDefault("ROCKSDB_SHAREDLIB_DIR", System.getProperty("java.io.tmpdir"));
             try {
-                loadFromTemporaryCopy();
-            } catch (IOException e) {
-                // Windows cannot delete a loaded library. If it is not loaded, RocksDB tries below and reports why.
+                UnpackedLibrary.load(Path.of(base).toAbsolutePath());
+            } catch (IOException | UnsupportedOperationException | UnsatisfiedLinkError e) {
+                // RocksDB tries java.library.path and a copy of its own below, and reports why they fail.
             }
         }
         RocksDB.loadLibrary();
@@ -68,15 +62,6 @@ final class NativeLibrary {
                     + ", but Flotilla needs "
                     + MIN_MAJOR + "." + MIN_MINOR + " or later; select that version of org.rocksdb:rocksdbjni in your"
                     + " build, for example under dependencyManagement in Maven");
-        }
-    }
-
-    private static void loadFromTemporaryCopy() throws IOException {
-        Path directory = Files.createTempDirectory("flotilla-rocksdb");
-        try {
-            NativeLibraryLoader.getInstance().loadLibrary(directory.toString());
-        } finally {
-            Directories.delete(directory);
         }
     }
 }

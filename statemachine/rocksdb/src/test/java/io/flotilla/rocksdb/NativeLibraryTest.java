@@ -5,7 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,10 +35,48 @@ class NativeLibraryTest {
     }
 
     @Test
-    void killedProcessLeavesNoCopyOfTheLibrary(@TempDir Path temporary, @TempDir Path state) throws Exception {
+    void killedProcessesShareOneCopyAndReplaceADamagedOne(@TempDir Path temporary, @TempDir Path states)
+            throws Exception {
+        runChild(temporary, states);
+        Path copy = onlyCopyIn(temporary);
+        byte[] library = Files.readAllBytes(copy);
+        FileTime old = FileTime.fromMillis(0);
+        Files.setLastModifiedTime(copy, old);
+
+        runChild(temporary, states);
+        assertThat(Files.getLastModifiedTime(onlyCopyIn(temporary))).isEqualTo(old);
+
+        Files.write(copy, new byte[library.length]);
+        runChild(temporary, states);
+        assertThat(Arrays.equals(Files.readAllBytes(onlyCopyIn(temporary)), library))
+                .isTrue();
+    }
+
+    @Test
+    void directoryThatOthersCanWriteIsNotUsed(@TempDir Path temporary, @TempDir Path states) throws Exception {
+        runChild(temporary, states);
+        Path copy = onlyCopyIn(temporary);
+        Files.setPosixFilePermissions(copy.getParent(), PosixFilePermissions.fromString("rwxrwxrwx"));
+
+        assertThat(runChild(temporary, states)).contains("librocksdb").doesNotContain(copy.toString());
+        assertThat(onlyCopyIn(temporary)).isEqualTo(copy);
+    }
+
+    private static Path onlyCopyIn(Path directory) throws IOException {
+        try (Stream<Path> paths = Files.walk(directory)) {
+            List<Path> all = paths.toList();
+            assertThat(all).as("the directory, one within it, and the library").hasSize(3);
+            return all.getLast();
+        }
+    }
+
+    /** Returns the child's output, which names the libraries that it has loaded. */
+    private static String runChild(Path temporary, Path states) throws Exception {
+        Path state = Files.createTempDirectory(states, "state");
         Process child = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:TieredStopAtLevel=1",
+                        "-Xlog:library",
                         "-Djava.io.tmpdir=" + temporary,
                         "-cp",
                         System.getProperty("java.class.path"),
@@ -43,6 +87,6 @@ class NativeLibraryTest {
         String output = new String(child.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
 
         assertThat(child.waitFor()).as(output).isZero();
-        assertThat(temporary).isEmptyDirectory();
+        return output;
     }
 }
