@@ -2,11 +2,14 @@
 #   mvn -B compile dependency:copy-dependencies -DincludeScope=runtime
 #   docker build -f deploy/Dockerfile -t orders .
 FROM eclipse-temurin:25-jre
+# The tool: for flotilla-java, and for the commands that work on a stopped server's volume.
+COPY flotilla-0.14.0 /opt/flotilla
+RUN /opt/flotilla/bin/flotilla-java -cp '/opt/flotilla/lib/*'
 COPY target/dependency /opt/orders/dependency
+# Makes the JDK's AOT cache, which shortens each start. It stays valid while the dependencies do.
+RUN /opt/flotilla/bin/flotilla-java -cp '/opt/orders/dependency/*'
 COPY target/classes /opt/orders/classes
 COPY deploy/dns.security /opt/orders/dns.security
-# The tool, for the commands that work on a stopped server's volume.
-COPY flotilla-0.14.0 /opt/flotilla
 RUN mkdir /data && chown 10001:10001 /data
 ENV PATH=/opt/flotilla/bin:$PATH
 # By default glibc keeps freed memory in up to eight arenas for each core, beyond every limit that is set.
@@ -15,5 +18,5 @@ USER 10001:10001
 VOLUME /data
 EXPOSE 7001 7100
 # A replaced pod has a new address, but by default the JVM keeps the old one for 30 s, and a failed lookup for 10 s.
-ENTRYPOINT ["java", "--enable-native-access=ALL-UNNAMED", "-Dflotilla.exitOnOutOfMemoryError=true", "-Dsun.net.inetaddr.ttl=2", "-Djava.security.properties=/opt/orders/dns.security", "-cp", "/opt/orders/classes:/opt/orders/dependency/*", "io.flotilla.example.orders.tutorial.Server"]
+ENTRYPOINT ["flotilla-java", "-cp", "/opt/orders/dependency/*:/opt/orders/classes", "-Dflotilla.exitOnOutOfMemoryError=true", "-Dsun.net.inetaddr.ttl=2", "-Djava.security.properties=/opt/orders/dns.security", "io.flotilla.example.orders.tutorial.Server"]
 CMD ["/etc/orders/orders.conf"]

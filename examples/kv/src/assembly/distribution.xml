@@ -2,6 +2,9 @@
 <assembly xmlns="http://maven.apache.org/ASSEMBLY/2.2.0">
   <id>distribution</id>
   <formats><format>tar.gz</format></formats>
+  <files>
+    <file><source>../../raft-core/cli/src/dist/bin/flotilla-java</source><outputDirectory>bin</outputDirectory><fileMode>0755</fileMode></file>
+  </files>
   <fileSets>
     <fileSet>
       <directory>src/dist</directory><outputDirectory>.</outputDirectory>

@@ -3,6 +3,7 @@
 FROM eclipse-temurin:25-jre
 COPY bin /opt/flotilla-kv/bin
 COPY lib /opt/flotilla-kv/lib
+RUN /opt/flotilla-kv/bin/flotilla-java -cp '/opt/flotilla-kv/lib/*'
 RUN mkdir /data && chown 10001:10001 /data
 ENV PATH=/opt/flotilla-kv/bin:$PATH FLOTILLA_DATA_DIR=/data
 USER 10001:10001

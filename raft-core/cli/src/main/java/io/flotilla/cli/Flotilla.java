@@ -114,11 +114,15 @@ public final class Flotilla {
 
     /** Runs one command, and exits with its code. */
     public static void main(String[] arguments) {
-        // Every failure is printed as the command's error, so the library's log is not needed.
-        System.setProperty("slf4j.internal.verbosity", "ERROR");
-        System.setProperty("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
+        turnOffLog();
         PrintWriter out = new PrintWriter(System.out, false, UTF_8);
         System.exit(run(arguments, System.getenv(), out, new PrintWriter(System.err, true, UTF_8)));
+    }
+
+    /** Every failure is printed as the command's error, so the library's log is not needed. */
+    static void turnOffLog() {
+        System.setProperty("slf4j.internal.verbosity", "ERROR");
+        System.setProperty("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
     }
 
     /**

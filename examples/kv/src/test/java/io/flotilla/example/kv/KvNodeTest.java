@@ -64,11 +64,12 @@ class KvNodeTest {
     }
 
     @Test
-    void cdsTrainingRunStartsAndStopsANode() throws Exception {
+    @Tag("long")
+    void trainingRunStartsAndStopsItsNodes() throws Exception {
         Path data = directory.resolve("rehearsal");
-        CdsTrainingRun.main(new String[] {data.toString()});
+        KvTraining.main(new String[] {data.toString()});
 
-        assertThat(data.resolve("kv")).isDirectory();
+        assertThat(data.resolve("n2/kv")).isDirectory();
     }
 
     @Test

@@ -1,0 +1,19 @@
+package io.flotilla.entities.training;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("long")
+class EntityTrainingTest {
+    @Test
+    void runsThreeServersInItsDirectory(@TempDir Path directory) throws IOException {
+        EntityTraining.main(new String[] {directory.toString()});
+
+        assertThat(directory.toFile().list()).containsExactlyInAnyOrder("s0", "s1", "s2");
+    }
+}
