@@ -1,11 +1,13 @@
 package io.flotilla.replica;
 
+import io.flotilla.model.Compression;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.internal.EntryBlockBuilder;
 import io.flotilla.model.internal.EntryKind;
 import io.flotilla.model.internal.LargeCommand;
 import io.flotilla.model.internal.PackedBlocks;
 import io.flotilla.model.internal.SessionEntry;
+import io.flotilla.raft.RaftNode;
 import io.flotilla.request.PreparedProposal;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ProposalBatch;
@@ -23,6 +25,9 @@ final class NextBlock {
     private int count;
     private int payloadBytes;
     private long timeMs;
+
+    /** Whether some payload starts at an offset. */
+    private boolean hasHeadroom;
     /** Whether the entries are consecutive commands of one session, and the group may pack them. */
     private boolean packs;
 
@@ -37,7 +42,10 @@ final class NextBlock {
      *
      * @param groupTimeMs the timestamp of the entries; -1 for none
      */
-    boolean take(ArrayDeque<Proposal> waiting, int blockBytes, int maxPartBytes, long groupTimeMs, boolean mayPack) {
+    boolean take(ArrayDeque<Proposal> waiting, int blockBytes, int maxPartBytes, long groupTimeMs, RaftNode raft) {
+        boolean mayPack = RunGate.isOpen(raft);
+        // Timestamps and compression copy the commands anyway, and fewer blocks fill a long link better.
+        boolean savesCopies = groupTimeMs < 0 && raft.membership().features().compression() != Compression.LZ4;
         clear(); // a replica may have failed while it built a block
         timeMs = groupTimeMs;
         int overhead = EntryBlock.ENTRY_HEADER_LENGTH + (timeMs < 0 ? 0 : Long.BYTES);
@@ -47,7 +55,13 @@ final class NextBlock {
             long size = proposal.entriesLength() + (long) proposal.count() * overhead;
             boolean fits = length + size <= blockBytes;
             boolean staysPacked = mayPack && continuesRun(proposal);
-            if (count > 0 && (!fits || proposal.kind() != kind() || endsBefore(proposal, mayPack, staysPacked))) {
+            if (count > 0
+                    && (!fits
+                            || proposal.kind() != kind()
+                            || (savesCopies
+                                    && (hasOwnBlock(proposal, staysPacked)
+                                            || hasOwnBlock(taken.getFirst(), staysPacked)))
+                            || (mayPack && !staysPacked && wouldUnpackLongRun(proposal)))) {
                 break;
             }
             waiting.removeFirst();
@@ -76,19 +90,16 @@ final class NextBlock {
                 && SessionEntry.canStartRun(first, 0, count + proposal.count());
     }
 
-    /** Whether the next proposal starts another block, so that a long run is packed, or a large one is not copied. */
-    private boolean endsBefore(Proposal next, boolean mayPack, boolean staysPacked) {
-        if (next.offset() > 0 || taken.getFirst().offset() > 0) {
-            return true;
-        }
-        return staysPacked
-                ? hasOwnBlock(next) || hasOwnBlock(taken.getFirst())
-                : mayPack && (RunGate.isLong(next.count()) || (packs && RunGate.isLong(count)));
+    private boolean wouldUnpackLongRun(Proposal next) {
+        return RunGate.isLong(next.count()) || (packs && RunGate.isLong(count));
     }
 
-    private static boolean hasOwnBlock(Proposal proposal) {
+    /** Whether the proposal's array can become a block, and is long enough for one. */
+    private static boolean hasOwnBlock(Proposal proposal, boolean isPacked) {
         Run run = proposal.run();
-        return run != null && run.commands().length() >= EntryBlockBuilder.OWN_BLOCK_BYTES;
+        return run == null
+                ? proposal.offset() > 0
+                : isPacked && run.commands().length() >= EntryBlockBuilder.OWN_BLOCK_BYTES;
     }
 
     /** Takes only a large command. */
@@ -99,6 +110,7 @@ final class NextBlock {
 
     private void add(Proposal proposal) {
         taken.add(proposal);
+        hasHeadroom |= proposal.offset() > 0;
         count += proposal.count();
         payloadBytes += proposal.entriesLength();
     }
@@ -110,11 +122,11 @@ final class NextBlock {
     }
 
     EntryBlock build(long firstIndex, long term, long groupUid) {
-        Proposal first = taken.getFirst();
-        if (count == taken.size() && !(packs && count > 1) && first.offset() == 0) {
+        if (count == taken.size() && !(packs && count > 1) && !hasHeadroom) {
             return buildPlain(firstIndex, term, groupUid);
         }
-        EntryBlock adopted = taken.size() == 1 && timeMs < 0 ? tryAdopt(first, firstIndex, term, groupUid) : null;
+        EntryBlock adopted =
+                taken.size() == 1 && timeMs < 0 ? tryAdopt(taken.getFirst(), firstIndex, term, groupUid) : null;
         if (adopted != null) {
             return adopted;
         }
@@ -171,6 +183,7 @@ final class NextBlock {
 
     private void clear() {
         taken.clear();
+        hasHeadroom = false;
         count = 0;
         payloadBytes = 0;
     }

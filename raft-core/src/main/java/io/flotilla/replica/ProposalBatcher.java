@@ -79,13 +79,13 @@ public final class ProposalBatcher {
             }
             // The link carries compressed bytes, which the last block predicts.
             int limit = (int) Math.min(Limits.MAX_BLOCK_BYTES, (long) blockBytes * pending.compressionRatio());
-            if (!next.take(waiting, limit, maxPartBytes, timeMs, RunGate.isOpen(raft))) {
+            if (!next.take(waiting, limit, maxPartBytes, timeMs, raft)) {
                 continue;
             }
             EntryBlock block = buildBlock(raft, groupUid);
             if (block.length() > MAX_OVERSHOOT * blockBytes && block.entryCount() > 1) {
                 next.returnTo(waiting);
-                next.take(waiting, blockBytes, maxPartBytes, timeMs, RunGate.isOpen(raft));
+                next.take(waiting, blockBytes, maxPartBytes, timeMs, raft);
                 block = buildBlock(raft, groupUid);
             }
             pending.setCompressionRatio(Math.max(1, block.uncompressedLength() / block.length()));

@@ -1,5 +1,6 @@
 package io.flotilla.host.placement;
 
+import io.flotilla.host.replicas.Copies;
 import io.flotilla.placement.ClusterView;
 import io.flotilla.placement.Move;
 import io.flotilla.placement.Placement;
@@ -87,7 +88,12 @@ public final class MoveProgress {
                 && !isPlanned(config, view, host)
                 && view.groups().stream().noneMatch(ClusterView.Group::isMoving)) {
             return left
-                    + "no other host can take its replicas; bring back the hosts that are down, free disk space or add a host";
+                    + "no other host can take its replicas; bring back the hosts that are down, free disk space or add a host"
+                    + Copies.describeUnfit(held.stream()
+                            .flatMap(group -> group.unfitHosts().stream())
+                            .distinct()
+                            .sorted()
+                            .toList());
         }
         return left + progress(moving, obstacle);
     }

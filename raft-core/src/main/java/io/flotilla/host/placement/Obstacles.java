@@ -3,6 +3,7 @@ package io.flotilla.host.placement;
 import io.flotilla.Problem;
 import io.flotilla.ProblemKind;
 import io.flotilla.ReplicaRole;
+import io.flotilla.host.replicas.Copies;
 import io.flotilla.model.MemberRole;
 import io.flotilla.placement.ClusterView;
 import io.flotilla.placement.Move;
@@ -303,7 +304,8 @@ final class Obstacles {
         return need
                 + (group.leader().isEmpty()
                         ? ", but has no leader"
-                        : ", but these hosts take no replicas now: " + unable);
+                        : ", but these hosts take no replicas now: " + unable
+                                + Copies.describeUnfit(group.unfitHosts()));
     }
 
     private static Optional<String> leavingHostOf(ClusterView.Group group, PlacementConfig config) {

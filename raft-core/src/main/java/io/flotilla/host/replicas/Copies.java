@@ -142,6 +142,11 @@ public record Copies(
         List<String> unfit = config == null || !own.membership().features().supports(GroupFeatures.RUNS)
                 ? List.of()
                 : config.hosts().keySet().stream().filter(peers::lacksRuns).toList();
+        return describeUnfit(unfit);
+    }
+
+    /** A further sentence about the hosts that cannot read a group's log; empty if there are none. */
+    public static String describeUnfit(List<String> unfit) {
         return unfit.isEmpty()
                 ? ""
                 : ". Hosts " + unfit + " can get no copy while they run release 0.13, or allow a rollback to it";

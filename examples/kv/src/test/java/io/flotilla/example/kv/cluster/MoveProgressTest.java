@@ -8,6 +8,7 @@ import io.flotilla.host.placement.MoveProgress;
 import io.flotilla.placement.ClusterView;
 import io.flotilla.placement.PlacementConfig;
 import java.time.Duration;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -32,6 +33,23 @@ class MoveProgressTest {
 
         assertThat(MoveProgress.describeLeaving(LEAVING, new ClusterView(hosts, SETTLED.groups()), "n3"))
                 .contains("no other host can take its replicas", "add a host");
+    }
+
+    @Test
+    void removalNamesTheHostsThatCannotReadTheLog() {
+        ClusterView.Group group = SETTLED.groups().getFirst();
+        ClusterView view = new ClusterView(
+                SETTLED.hosts(),
+                List.of(new ClusterView.Group(
+                        group.groupId(),
+                        group.leader(),
+                        group.term(),
+                        group.membershipIndex(),
+                        group.commitIndex(),
+                        group.replicas(),
+                        List.of("n4"))));
+
+        assertThat(MoveProgress.describeLeaving(LEAVING, view, "n3")).contains("Hosts [n4]", "release 0.13");
     }
 
     @Test
