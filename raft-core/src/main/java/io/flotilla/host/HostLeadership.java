@@ -9,12 +9,25 @@ import io.flotilla.request.LeaderCalls;
 import io.flotilla.request.Leadership;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.BiConsumer;
 
 /** The {@link Leadership} of a host. */
 record HostLeadership(Engine engine, LocalReplicas replicas) implements Leadership {
     @Override
     public void setCalls(LeaderCalls calls) {
         engine.setLeaderCalls(calls);
+    }
+
+    @Override
+    public void watchProcesses(BiConsumer<String, Boolean> listener) {
+        engine.network().links().watchProcesses(listener);
+    }
+
+    @Override
+    public boolean isSilent(String hostId, Duration time) {
+        return engine.network()
+                .links()
+                .isSilent(hostId, time.toNanos(), engine.network().clock().nanoTime());
     }
 
     @Override
@@ -56,6 +69,7 @@ record HostLeadership(Engine engine, LocalReplicas replicas) implements Leadersh
         return handle.status().isActive()
                 && !handle.isStuck()
                 && !handle.isDamaged()
+                && !handle.isDivergent()
                 && (handle.serving() == ServingState.SERVING || handle.serving() == ServingState.LAGGING);
     }
 }

@@ -2,12 +2,26 @@ package io.flotilla.request;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.function.BiConsumer;
 
 /** An internal hook by which a service steers the leaders of its groups. Thread safe, and no method blocks. */
 public interface Leadership {
     void setCalls(LeaderCalls calls);
 
-    /** The groups whose local replica runs and keeps up. Empty while the host drains, or its log store is blocked. */
+    /**
+     * Names the peers that have connected, and from now on each new process of a peer, before any of its messages.
+     *
+     * @param listener also gets whether the peer's previous process has ended without a drain. It must not block
+     */
+    void watchProcesses(BiConsumer<String, Boolean> listener);
+
+    /** Whether nothing has arrived from a peer for this long. */
+    boolean isSilent(String hostId, Duration time);
+
+    /**
+     * The groups whose local replica runs, keeps up, and does not differ from its group. Empty while the host drains,
+     * or its log store is blocked.
+     */
     List<Long> groupsThatItCanLead();
 
     /** Sets whether the local replica leads only while no other voter can. Does nothing if there is no replica. */

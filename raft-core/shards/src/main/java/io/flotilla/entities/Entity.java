@@ -52,7 +52,8 @@ public abstract class Entity<S extends Record> {
     /**
      * Returns the state of an id that has none. Null, the default, stands for the record whose components are all zero,
      * false, empty or null. A stored state that lacks a field, because an earlier build has written it, takes the value
-     * from here too. This method may throw {@link FlotillaException.Rejected}; such a field then has its default.
+     * from here too, but a nested record reads the default. This method may throw {@link FlotillaException.Rejected};
+     * such a field then has its default.
      */
     protected @Nullable S initialState() {
         return null;

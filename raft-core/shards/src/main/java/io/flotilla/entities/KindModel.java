@@ -78,7 +78,7 @@ final class KindModel {
                 handlers.keySet().stream()
                         .filter(input -> !Query.class.isAssignableFrom(input))
                         .toList());
-        this.names = new KindNames(name, stateType, rows.values(), handlers.keySet(), events);
+        this.names = new KindNames(name, stateType, rows.values(), handlers.values(), events);
     }
 
     /**

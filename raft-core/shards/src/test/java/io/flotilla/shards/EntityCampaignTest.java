@@ -48,16 +48,25 @@ class EntityCampaignTest {
     @Test
     void seedsWithTwoBuildsKeepTheInvariants() {
         Map<String, Integer> reached =
-                reach(FIRST, Math.max(1, SEEDS / 4), seed -> new TwoBuildsRun(seed).run().reached);
+                reach(FIRST, Math.max(1, SEEDS / 4), seed -> new TwoBuildsRun(seed, false).run().reached);
         if (SEEDS >= 20) {
             assertThat(reached)
                     .containsKeys("newer answer beside an older build", "older answer without a newer voter")
+                    .containsKeys("new names: STATE", "new names: ROWS", "new names: ANSWER", "new names: ALL")
+                    .containsKeys("partition of an older host", "partition of a newer host")
                     .containsKeys(
                             "settled with 1 newer",
                             "settled with 2 newer",
                             "backup at one point in time",
                             "refused hole");
         }
+    }
+
+    @Test
+    void buildThatHidesItsNewNamesBreaksTheInvariant() {
+        assertThat(catchThrowable(() -> new TwoBuildsRun(FIRST, true).run()))
+                .isInstanceOf(AssertionError.class)
+                .hasMessageContaining(TwoBuildsRun.YIELDS);
     }
 
     @Test

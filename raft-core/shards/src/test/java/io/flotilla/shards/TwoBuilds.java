@@ -2,13 +2,16 @@ package io.flotilla.shards;
 
 import io.flotilla.entities.Command;
 import io.flotilla.entities.Context;
+import io.flotilla.entities.Emits;
+import io.flotilla.entities.Entities;
 import io.flotilla.entities.Entity;
 import io.flotilla.entities.Event;
 import io.flotilla.entities.Kind;
 import io.flotilla.entities.Query;
+import io.flotilla.entities.Rows;
 import io.flotilla.entities.View;
 
-/** Two builds of one entity. The newer one adds a field, a command and an event. */
+/** An older build of one entity, and newer ones. Each of those adds a command, an event, and one {@link Change}. */
 @SuppressWarnings("SameNameButDifferent") // each build has its own version of the state
 final class TwoBuilds {
     /** @param newer whether the newer build has answered */
@@ -17,6 +20,27 @@ final class TwoBuilds {
     record Use() implements Command<Answer> {}
 
     record Get() implements Query<Answer> {}
+
+    record Block(String reason) {}
+
+    /** The kind of name that makes a build newer. */
+    enum Change {
+        STATE(new Newer()),
+        ROWS(new WithRows()),
+        ANSWER(new WithAnswer()),
+        ALL(new WithAll());
+
+        @SuppressWarnings("ImmutableEnumChecker") // these entities have no fields
+        private final Entity<?> entity;
+
+        Change(Entity<?> entity) {
+            this.entity = entity;
+        }
+
+        PartitionMachine build(boolean isNewer) {
+            return Entities.of(isNewer ? entity : new Older()).get();
+        }
+    }
 
     private TwoBuilds() {}
 
@@ -53,6 +77,75 @@ final class TwoBuilds {
 
         Answer on(Get get, View<State> card) {
             return new Answer(true, card.state().uses);
+        }
+    }
+
+    @Kind("card")
+    @Emits(Newer.Frozen.class)
+    static final class WithRows extends Entity<Older.State> {
+        static final Rows<Block> BLOCKS = Rows.of("blocks", Block.class);
+
+        Answer on(Use use, Context<Older.State> card) {
+            return new Answer(true, card.set(new Older.State(card.state().uses + 1)).uses);
+        }
+
+        Answer on(Newer.Freeze freeze, Context<Older.State> card) {
+            card.emit(new Newer.Frozen());
+            card.put(BLOCKS, "court", new Block("an order"));
+            return new Answer(true, card.state().uses);
+        }
+
+        Answer on(Get get, View<Older.State> card) {
+            return new Answer(true, card.state().uses);
+        }
+    }
+
+    @Kind("card")
+    @Emits(Newer.Frozen.class)
+    static final class WithAnswer extends Entity<Older.State> {
+        record Detail(boolean newer, long uses, String note) {}
+
+        record Use() implements Command<Detail> {}
+
+        record Get() implements Query<Detail> {}
+
+        Detail on(Use use, Context<Older.State> card) {
+            return new Detail(true, card.set(new Older.State(card.state().uses + 1)).uses, "new");
+        }
+
+        Answer on(Newer.Freeze freeze, Context<Older.State> card) {
+            card.emit(new Newer.Frozen());
+            return new Answer(true, card.state().uses);
+        }
+
+        Detail on(Get get, View<Older.State> card) {
+            return new Detail(true, card.state().uses, "new");
+        }
+    }
+
+    @Kind("card")
+    @Emits(Newer.Frozen.class)
+    static final class WithAll extends Entity<Newer.State> {
+        static final Rows<Block> BLOCKS = Rows.of("blocks", Block.class);
+
+        record Detail(boolean newer, long uses, String note) {}
+
+        record Use() implements Command<Detail> {}
+
+        record Get() implements Query<Detail> {}
+
+        Detail on(Use use, Context<Newer.State> card) {
+            return new Detail(true, card.set(new Newer.State(card.state().uses + 1, card.state().frozen)).uses, "new");
+        }
+
+        Answer on(Newer.Freeze freeze, Context<Newer.State> card) {
+            card.emit(new Newer.Frozen());
+            card.put(BLOCKS, "court", new Block("an order"));
+            return new Answer(true, card.state().uses);
+        }
+
+        Detail on(Get get, View<Newer.State> card) {
+            return new Detail(true, card.state().uses, "new");
         }
     }
 }

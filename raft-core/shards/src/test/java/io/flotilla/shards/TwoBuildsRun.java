@@ -1,17 +1,21 @@
 package io.flotilla.shards;
 
+import static io.flotilla.shards.ShardStage.HOSTS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.GroupInfo;
 import io.flotilla.ReplicaRole;
 import io.flotilla.entities.EmittedEvent;
-import io.flotilla.entities.Entities;
 import io.flotilla.entities.EntityClient;
 import io.flotilla.shards.TwoBuilds.Answer;
+import io.flotilla.shards.TwoBuilds.Change;
 import io.flotilla.shards.TwoBuilds.Get;
 import io.flotilla.shards.TwoBuilds.Newer;
-import io.flotilla.shards.TwoBuilds.Older;
 import io.flotilla.shards.TwoBuilds.Use;
+import io.flotilla.shards.recording.BuildNames;
+import io.flotilla.shards.recording.LeaderMachine;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -21,24 +25,27 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
-/** One seed in which three voters change between {@link TwoBuilds} and crash, under a steady load. */
+/** One seed in which three voters change between {@link TwoBuilds}, crash and are cut off, under a steady load. */
 final class TwoBuildsRun extends ShardFaults {
+    static final String YIELDS = "no older build answers while a newer voter can lead";
+
     private static final List<String> VOTERS = List.of("h1", "h2", "h3");
     private static final int GROUPS = 6;
     private static final int ROUNDS = 10;
     private static final int CARDS = 40;
     /** A host has caught up this long after its start, so it can lead. */
     private static final long CATCH_UP_MS = 5_000;
+    /** A host that has crashed, and has kept its build, counts only this long after its start. */
+    private static final long AFTER_CRASH_MS = 60_000;
 
     /** How often each situation was reached. */
     final Map<String, Integer> reached = new TreeMap<>();
 
     private final SplittableRandom random;
     private final Set<String> newerHosts = new TreeSet<>();
-    /** By running host with the newer build: when it has started. */
-    private final Map<String, Long> newerSinceMs = new TreeMap<>();
+    /** By running and connected host with the newer build: from when it can lead. */
+    private final Map<String, Long> canLeadFromMs = new TreeMap<>();
 
-    private final Set<String> haveNewField = new TreeSet<>();
     private final Set<String> frozen = new TreeSet<>();
     private final Set<String> delivered = new TreeSet<>();
     private final List<String> violations = new ArrayList<>();
@@ -46,13 +53,19 @@ final class TwoBuildsRun extends ShardFaults {
     private boolean loaded = true;
     private int calls;
 
-    TwoBuildsRun(long seed) {
+    /** @param hidesNames a planted mistake: the newer build reports only its new commands and events */
+    TwoBuildsRun(long seed, boolean hidesNames) {
         random = new SplittableRandom(seed);
         cluster = new ShardStage(seed, GROUPS);
-        cluster.machinesOf = id ->
-                Entities.of(newerHosts.contains(id) ? new Newer() : new Older()).get();
+        List<Change> changes = List.of(Change.values());
+        Change change = changes.get(Math.floorMod(seed, changes.size()));
+        count("new names: " + change);
+        cluster.machinesOf = id -> {
+            PartitionMachine build = change.build(newerHosts.contains(id));
+            return hidesNames ? withOlderNames((LeaderMachine) build) : build;
+        };
         cluster.sink = EmittedEvent.sink(event -> {
-            if (newerSinceMs.isEmpty()) {
+            if (cluster.up().stream().noneMatch(newerHosts::contains)) {
                 violations.add("an older build has taken the event of " + event.entityId());
             }
             delivered.add(event.entityId());
@@ -73,6 +86,9 @@ final class TwoBuildsRun extends ShardFaults {
                 boolean keepsBuild = random.nextInt(4) == 0;
                 restart(host, keepsBuild == newerHosts.contains(host));
                 cluster.stage.runFor(random.nextInt(12_000));
+                if (random.nextInt(3) == 0) {
+                    cutOff(VOTERS.get(random.nextInt(VOTERS.size())));
+                }
                 if (round % 4 == 3) {
                     checkSettled();
                     count(new PausedBackupEpisode(cluster, VOTERS, random).check());
@@ -97,16 +113,43 @@ final class TwoBuildsRun extends ShardFaults {
 
     private void restart(String host, boolean newer) {
         cluster.crash(host);
-        newerSinceMs.remove(host);
+        canLeadFromMs.remove(host);
         cluster.stage.runFor(random.nextInt(4_000));
         if (newer) {
-            newerHosts.add(host);
-            newerSinceMs.put(host, cluster.stage.nowMs());
+            canLeadFromMs.put(host, cluster.stage.nowMs() + CATCH_UP_MS + (newerHosts.add(host) ? 0 : AFTER_CRASH_MS));
         } else {
             newerHosts.remove(host);
         }
         cluster.start(host);
         cluster.stage.runFor(2_000);
+    }
+
+    private void cutOff(String host) {
+        Long fromMs = canLeadFromMs.remove(host);
+        cluster.stage.partition(
+                List.of(host), HOSTS.stream().filter(id -> !id.equals(host)).toList());
+        cluster.stage.runFor(random.nextInt(8_000));
+        cluster.stage.heal();
+        if (fromMs != null) {
+            canLeadFromMs.put(host, Math.max(fromMs, cluster.stage.nowMs() + CATCH_UP_MS));
+        }
+        cluster.stage.runFor(CATCH_UP_MS + random.nextInt(5_000));
+        count(fromMs == null ? "partition of an older host" : "partition of a newer host");
+    }
+
+    private static LeaderMachine withOlderNames(LeaderMachine build) {
+        BuildNames older = ((LeaderMachine) Change.STATE.build(false)).names();
+        BuildNames names = new BuildNames(older.stored(), build.names().sent(), older.removed(), older.answers());
+        return (LeaderMachine) Proxy.newProxyInstance(
+                LeaderMachine.class.getClassLoader(),
+                new Class<?>[] {LeaderMachine.class},
+                (proxy, method, arguments) -> {
+                    try {
+                        return method.getName().equals("names") ? names : method.invoke(build, arguments);
+                    } catch (InvocationTargetException e) {
+                        throw e.getTargetException();
+                    }
+                });
     }
 
     private CompletableFuture<Boolean> later() {
@@ -124,30 +167,26 @@ final class TwoBuildsRun extends ShardFaults {
         boolean freezes = choice == 0 && !newerHosts.isEmpty();
         boolean queries = choice > 14;
         // A router on a host reads from that host's own replicas.
-        Shards shards = queries && choice > 16 ? cluster.on(cluster.up().get(0)) : client;
+        Shards shards = queries && choice > 16
+                ? cluster.on(cluster.up().get(random.nextInt(cluster.up().size())))
+                : client;
         EntityClient<Newer> cards = EntityClient.of(shards, Newer.class);
         CompletableFuture<Answer> call = queries
                 ? cards.query(card, new Get())
                 : cards.call(card, "r" + ++calls, freezes ? new Newer.Freeze() : new Use());
-        boolean hadNewField = haveNewField.contains(card);
         long startMs = cluster.stage.nowMs();
         var unused = call.whenComplete((answer, failure) -> {
             if (failure != null) {
                 failures.add(card + ": " + failure);
             } else if (answer.newer()) {
-                if (!queries) {
-                    haveNewField.add(card);
-                }
                 if (freezes) {
                     frozen.add(card);
                 }
                 count(newerHosts.size() < VOTERS.size() ? "newer answer beside an older build" : "newer answer");
-            } else if (hadNewField) {
+            } else if (canLeadFromMs.values().stream().anyMatch(fromMs -> fromMs < startMs)) {
+                violations.add(YIELDS + ", but one has for " + card + " at " + startMs + " beside " + canLeadFromMs);
+            } else {
                 count("older answer without a newer voter");
-                if (newerSinceMs.values().stream().anyMatch(sinceMs -> sinceMs + CATCH_UP_MS < startMs)) {
-                    violations.add(
-                            "an older build has acted on " + card + " at " + startMs + " beside " + newerSinceMs);
-                }
             }
         });
         cluster.scheduler.schedule(random.nextInt(100), () -> operate(client));

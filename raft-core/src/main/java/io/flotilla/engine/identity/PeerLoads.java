@@ -67,6 +67,11 @@ public final class PeerLoads {
         reports.remove(hostId);
     }
 
+    /** Whether that host's last announcement was a drain, however long ago. */
+    public synchronized boolean hasAnnouncedDrain(String hostId) {
+        return drainingAtNs.containsKey(hostId);
+    }
+
     /** Whether that host has asked not to be given leaderships. */
     public synchronized boolean isDraining(String hostId, long nowNs) {
         Long announcedNs = drainingAtNs.get(hostId);

@@ -38,7 +38,7 @@ public final class NameTree {
     }
 
     /** @param names gets all names within the type */
-    public static NameTree of(String path, Class<?> type, Names names) {
+    public static NameTree of(String path, Type type, Names names) {
         return of(path, type, names, new HashMap<>());
     }
 

@@ -2,6 +2,7 @@ package io.flotilla.shards.host;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
+import io.flotilla.LeaderInfo;
 import io.flotilla.NodeHost;
 import io.flotilla.ReplicaRole;
 import io.flotilla.shards.ShardScheduler;
@@ -16,9 +17,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides for one replica what becomes of work with a field, an event or a command that its build does not know. While
- * a voter knows the name and can lead, the work waits, and the replica declines the leadership in favour of that
- * voter. Otherwise this build does the work. Thread safe, and no method blocks.
+ * Decides for one replica which work its build leaves to a newer one. It declines the leadership in favour of a voter
+ * that can lead, if that voter's build is newer, or knows a command or an event that this replica has met. Without such
+ * a voter, this build does the work. Thread safe, and no method blocks.
  */
 public final class OlderBuild {
     private static final Duration TRANSFER = Duration.ofSeconds(3);
@@ -30,8 +31,13 @@ public final class OlderBuild {
     private final ShardScheduler scheduler;
     private final Supplier<@Nullable NodeHost> host;
 
+    /** The last term in which this replica has run a call as the leader. */
+    private volatile long servedTerm = -1;
+    /** Whether the last review has found a voter to take over. */
+    private volatile boolean declines;
+
     // Guarded by this.
-    /** The names for which the replica declines. A peer's build has each, so callers cannot add others. */
+    /** The unknown names for which the replica declines. A peer's build has each, so callers cannot add others. */
     private final Set<String> met = new TreeSet<>();
 
     private final Map<String, Long> unableUntilMs = new HashMap<>();
@@ -39,50 +45,63 @@ public final class OlderBuild {
     private final Map<String, Long> failingSinceMs = new HashMap<>();
 
     private long term = -1;
-    /** An answer from before this term may be from before the start of the server that has written the name. */
+    /** An answer from before this term may be from before the voter could lead. */
     private long termSinceMs;
 
     private boolean transferring;
 
-    /** @param voter null if none is known to have a name and to be able to lead */
+    /** @param voter null if none is known to be wanted and to be able to lead */
     private record Successor(@Nullable String voter, Set<String> names, boolean awaitsAnswer) {}
 
     /** @param host gives null until the host is open */
-    public OlderBuild(long group, PeerBuilds peers, ShardScheduler scheduler, Supplier<@Nullable NodeHost> host) {
+    OlderBuild(long group, PeerBuilds peers, ShardScheduler scheduler, Supplier<@Nullable NodeHost> host) {
         this.group = group;
         this.peers = peers;
         this.scheduler = scheduler;
         this.host = host;
     }
 
-    /** Whether work with these unknown names must wait: for the voters' answers, or for a newer leader. */
-    public synchronized boolean mustWait(Set<String> names) {
+    /**
+     * Whether work must wait: for the voters' answers, or for a newer leader.
+     *
+     * @param unknown the names in the work that this build does not know; empty before a call
+     */
+    public boolean mustWait(Set<String> unknown) {
         NodeHost open = host.get();
-        GroupInfo info = open == null ? null : infoOf(open);
-        if (open == null || info == null) {
-            return true;
+        try {
+            if (open == null) {
+                return true;
+            }
+            LeaderInfo leader = open.leader(group);
+            if (!peers.isOwn(leader.hostId())) {
+                return !unknown.isEmpty() || declines || mayBeNewer(leader);
+            }
+            // A leader that has served goes on until its transfer succeeds, so that yielding stops no group.
+            return (leader.term() != servedTerm || !unknown.isEmpty()) && leaderMustWait(open, unknown);
+        } catch (FlotillaException e) {
+            return true; // the replica has stopped
         }
-        Successor successor = find(info, names);
-        if (successor.voter == null) {
-            return successor.awaitsAnswer || leaderMayKnow(info, names);
-        }
-        if (met.addAll(names.stream().filter(successor.names::contains).toList())) {
-            peers.watch(this, true);
-            scheduler.schedule(0, this::review);
-        }
-        return true;
     }
 
-    /**
-     * A follower's query can always be repeated on the leader. So it is answered here only if the leader has said that
-     * it lacks the names too: a leader that has missed a question, or drains, still leads.
-     */
-    private boolean leaderMayKnow(GroupInfo info, Set<String> names) {
-        if (!info.leader().isKnown() || info.leader().replicaId() == info.replicaId()) {
-            return false;
+    /** A follower's query can always be repeated on the leader. A leader that drains, or is slow, still leads. */
+    private boolean mayBeNewer(LeaderInfo leader) {
+        PeerBuilds.Build build = leader.isKnown() ? peers.peer(leader.hostId()).build() : null;
+        return build == null || build.isNewer();
+    }
+
+    private synchronized boolean leaderMustWait(NodeHost open, Set<String> unknown) {
+        GroupInfo info = open.info(group);
+        Successor successor = find(open, info, unknown, unknown.isEmpty());
+        if (successor.voter != null) {
+            if (met.addAll(unknown.stream().filter(successor.names::contains).toList()) || !declines) {
+                scheduler.schedule(0, this::review);
+            }
+            return true;
         }
-        PeerBuilds.Answer answer = peers.answerOf(info.leader().hostId(), termSinceMs);
-        return answer == null || answer.failed() || !Collections.disjoint(answer.names(), names);
+        if (!successor.awaitsAnswer && unknown.isEmpty() && info.replicaRole() == ReplicaRole.LEADER) {
+            servedTerm = term;
+        }
+        return successor.awaitsAnswer;
     }
 
     /** Hands the leadership over, or ends the declining if no newer voter is left. */
@@ -91,18 +110,18 @@ public final class OlderBuild {
         GroupInfo info = open == null ? null : infoOf(open);
         if (open == null || info == null) {
             met.clear();
-            peers.watch(this, false);
+            declines = false;
             return;
         }
-        Successor successor = find(info, met);
+        Successor successor = find(open, info, met, true);
         String voter = successor.voter;
         if (voter == null && successor.awaitsAnswer) {
             return;
         }
-        open.hooks().leadership().setOutdated(group, voter != null);
+        declines = voter != null;
+        open.hooks().leadership().setOutdated(group, declines);
         if (voter == null) {
             met.clear();
-            peers.watch(this, false);
         } else if (info.replicaRole() == ReplicaRole.LEADER && !transferring) {
             transferring = true;
             var unused = open.groups()
@@ -127,7 +146,8 @@ public final class OlderBuild {
         }
     }
 
-    private Successor find(GroupInfo info, Set<String> names) {
+    /** Looks for a voter that has one of the names or, with {@code orNewer}, a newer build. */
+    private Successor find(NodeHost open, GroupInfo info, Set<String> names, boolean orNewer) {
         long nowMs = scheduler.nowMs();
         if (info.leader().term() != term) {
             term = info.leader().term();
@@ -144,14 +164,21 @@ public final class OlderBuild {
                 continue;
             }
             // All voters are asked, in case the first one stops.
-            PeerBuilds.Answer answer = peers.answerOf(voter.getValue(), termSinceMs);
-            if (found.voter != null) {
-                continue;
-            }
-            if (answer == null) {
+            PeerBuilds.Peer peer = peers.peer(voter.getValue());
+            PeerBuilds.Build build = peer.build();
+            boolean isWanted = build != null
+                    && (!Collections.disjoint(build.names(), names)
+                            || (orNewer
+                                    && build.isNewer()
+                                    && (!peer.hasJustCrashed()
+                                            || voter.getKey() == info.leader().replicaId())));
+            boolean owesAnswer = (build == null || isWanted)
+                    && info.replicaRole() == ReplicaRole.LEADER
+                    && peer.owesAnswerSince(termSinceMs, open);
+            if (found.voter == null && owesAnswer) {
                 found = new Successor(null, Set.of(), true);
-            } else if (answer.groups().contains(group) && !Collections.disjoint(answer.names(), names)) {
-                found = new Successor(voter.getValue(), answer.names(), false);
+            } else if (found.voter == null && build != null && isWanted && peer.canLead(group, open)) {
+                found = new Successor(voter.getValue(), build.names(), false);
             }
         }
         return found;

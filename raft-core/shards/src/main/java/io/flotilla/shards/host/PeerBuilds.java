@@ -9,17 +9,18 @@ import io.flotilla.shards.format.Wire;
 import io.flotilla.shards.recording.BuildNames;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Supplier;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Learns what the builds of other servers know, and which groups they can lead now. It asks a server only while this
- * one meets unknown names, and gets the names of each build once. Thread safe, and no method blocks.
+ * Learns how the builds of other servers compare with this one. It asks each process once, and then polls only those to
+ * which this build may yield, for the groups that they can lead. Thread safe, and no method blocks.
  */
 public final class PeerBuilds {
     /**
@@ -30,89 +31,154 @@ public final class PeerBuilds {
 
     private static final int FORMAT = 1;
     private static final long POLL_MS = 250;
-    /** Spares an id with a field that no build knows a wait at each of its calls. */
+    /** A server that does not answer is asked for this long after it was last a voter of a local group. */
     private static final long KEEP_ASKING_MS = 60_000;
+    /** A build that keeps crashing would otherwise take all leaderships down with it each time. */
+    private static final long AFTER_CRASH_MS = 60_000;
 
     private static final Duration ASK = Duration.ofMillis(1_500);
+    /** A server that is polled, and has been silent for this long, is down. */
+    private static final Duration DOWN = Duration.ofSeconds(1);
 
     /**
-     * A server's last answer. One that has failed has no groups.
+     * Another build, compared with this one.
      *
-     * @param names those for which this build leaves its work to that server's
+     * @param names the commands and events that this build leaves to it
+     * @param conflict describes the names that each lacks; empty unless both lack one
      */
-    record Answer(long askedMs, long digest, Set<String> names, Set<Long> groups, boolean failed) {}
+    record Build(long digest, boolean isNewer, Set<String> names, String conflict) {
+        boolean mayTakeWork() {
+            return isNewer || !names.isEmpty();
+        }
+    }
 
-    private final class Peer {
-        final String id;
-        volatile Answer answer = new Answer(Long.MIN_VALUE, 0, Set.of(), Set.of(), true);
-        volatile long neededMs;
-        /** When the current series of questions began. Guarded by this, as is {@link #polling}. */
-        long sinceMs;
+    /** The groups that a server could lead when it was asked; none if it has not answered. */
+    private record Answer(long askedMs, Set<Long> groups, boolean failed) {
+        static final Answer NONE = new Answer(Long.MIN_VALUE, Set.of(), true);
+    }
 
-        boolean polling;
+    /** One process of another server. */
+    final class Peer {
+        private final String id;
+        private final long startMs = scheduler.nowMs();
+        /** The build of the server's previous process, if that has crashed. */
+        private final @Nullable Build crashed;
 
-        Peer(String id) {
+        private volatile @Nullable Build build;
+        private volatile Answer answer = Answer.NONE;
+        private volatile long neededMs = startMs;
+        /** When the latest question was due. Guarded by this. */
+        private long askedMs = Long.MIN_VALUE;
+
+        private Peer(String id, @Nullable Build crashed) {
             this.id = id;
+            this.crashed = crashed;
         }
 
-        synchronized @Nullable Answer answerSince(long ms) {
-            neededMs = scheduler.nowMs();
-            if (!polling) {
-                polling = true;
-                sinceMs = neededMs;
-                scheduler.schedule(0, this::ask);
+        /** Null until the process has answered. */
+        @Nullable
+        Build build() {
+            return build;
+        }
+
+        boolean canLead(long group, NodeHost open) {
+            return answer.groups.contains(group) && !isDown(open);
+        }
+
+        /** A server that was killed to get another build has not crashed. */
+        boolean hasJustCrashed() {
+            return crashed != null && crashed.equals(build) && scheduler.nowMs() - startMs < AFTER_CRASH_MS;
+        }
+
+        /** Whether a question from this time or later is still to be answered. Asks one if there is none. */
+        boolean owesAnswerSince(long ms, NodeHost open) {
+            if (answer.askedMs >= ms || isDown(open)) {
+                return false;
             }
-            return answer.askedMs >= Math.max(ms, sinceMs) ? answer : null;
+            askUnlessAskedSince(ms);
+            return true;
         }
 
-        private synchronized boolean continues() {
-            polling = !closed && scheduler.nowMs() - neededMs < KEEP_ASKING_MS;
-            return polling;
+        private boolean isDown(NodeHost open) {
+            return open.hooks().leadership().isSilent(id, DOWN);
         }
 
-        private void ask() {
-            NodeHost open = host.get();
-            if (open == null || !continues()) {
+        private synchronized void askUnlessAskedSince(long ms) {
+            if (askedMs < ms) {
+                long nowMs = scheduler.nowMs();
+                askedMs = nowMs;
+                scheduler.schedule(0, () -> ask(nowMs));
+            }
+        }
+
+        private void ask(long dueMs) {
+            NodeHost open = host;
+            if (open == null || closed || !equals(peers.get(id))) {
                 return;
             }
-            long askedMs = scheduler.nowMs();
-            Answer last = answer;
+            Build known = build;
+            long digest = known == null ? ownDigest : known.digest;
             var unused = open.calls()
-                    .call(
-                            id,
-                            SERVICE,
-                            new Wire.Writer(FORMAT).number(last.digest).toBytes(),
-                            ASK)
-                    .thenApply(bytes -> decode(askedMs, last, bytes))
-                    .whenComplete((next, failure) -> {
-                        answer = failure == null ? next : new Answer(askedMs, last.digest, last.names, Set.of(), true);
-                        scheduler.schedule(0, PeerBuilds.this::notifyWatchers);
-                        scheduler.schedule(POLL_MS, this::ask);
-                    });
+                    .call(id, SERVICE, new Wire.Writer(FORMAT).number(digest).toBytes(), ASK)
+                    .thenApply(bytes -> decode(dueMs, digest, bytes))
+                    .whenComplete(
+                            (next, failure) -> onAnswer(failure == null ? next : new Answer(dueMs, Set.of(), true)));
+        }
+
+        private Answer decode(long dueMs, long sentDigest, byte[] bytes) {
+            Wire.Reader in = new Wire.Reader(bytes);
+            in.unsignedByte();
+            Set<Long> groups = Set.copyOf(in.numbers());
+            long digest = in.number();
+            if (digest == ownDigest) {
+                build = new Build(digest, false, Set.of(), "");
+            } else if (digest != sentDigest) {
+                build = compare(digest, BuildNames.read(in));
+            }
+            return new Answer(dueMs, groups, false);
+        }
+
+        private synchronized void onAnswer(Answer next) {
+            if (next.askedMs < answer.askedMs) {
+                return;
+            }
+            boolean hasChanged = next.failed != answer.failed || !next.groups.equals(answer.groups);
+            answer = next;
+            reviewSoon(hasChanged);
+            Build known = build;
+            if (next.failed && scheduler.nowMs() - neededMs >= KEEP_ASKING_MS) {
+                peers.remove(id, this);
+            } else if (known == null || known.mayTakeWork() || !known.conflict.isEmpty()) {
+                scheduler.schedule(POLL_MS, () -> askUnlessAskedSince(next.askedMs + 1));
+            }
         }
     }
 
     private final BuildNames own;
     private final long ownDigest;
     private final ShardScheduler scheduler;
-    private final Supplier<@Nullable NodeHost> host;
-    private final Map<String, Peer> peers = new ConcurrentHashMap<>();
-    /** Guarded by itself. */
-    private final Set<OlderBuild> watchers = new LinkedHashSet<>();
+    private final Map<String, Peer> peers = new ConcurrentSkipListMap<>();
+    private final Map<Long, OlderBuild> groups = new ConcurrentSkipListMap<>();
+    private final AtomicBoolean isReviewDue = new AtomicBoolean();
 
+    private volatile @Nullable NodeHost host;
+    private volatile String ownId = "";
     private volatile boolean closed;
 
-    /** @param host gives null until the host is open */
-    public PeerBuilds(BuildNames own, ShardScheduler scheduler, Supplier<@Nullable NodeHost> host) {
+    public PeerBuilds(BuildNames own, ShardScheduler scheduler) {
         this.own = own;
         this.scheduler = scheduler;
-        this.host = host;
         Wire.Writer names = new Wire.Writer(FORMAT);
         own.writeTo(names);
         this.ownDigest = ByteBuffer.wrap(RowKeys.sha256(names.toBytes())).getLong();
     }
 
     public void serve(NodeHost open) {
+        ownId = open.info().hostId();
+        host = open;
+        if (!own.equals(BuildNames.NONE)) {
+            open.hooks().leadership().watchProcesses(this::onProcess);
+        }
         open.calls().register(SERVICE, request -> {
             Wire.Reader in = new Wire.Reader(request);
             in.unsignedByte();
@@ -130,33 +196,73 @@ public final class PeerBuilds {
         closed = true;
     }
 
-    /** The answer to a question from this time or later; null if it is still on its way. */
-    @Nullable
-    Answer answerOf(String server, long sinceMs) {
-        return peers.computeIfAbsent(server, Peer::new).answerSince(sinceMs);
+    /** The decisions for the local replica of a group. */
+    public OlderBuild of(long group) {
+        return groups.computeIfAbsent(group, any -> new OlderBuild(group, this, scheduler, () -> host));
     }
 
-    /** Sets whether a replica reviews its decision after each answer. */
-    void watch(OlderBuild replica, boolean watches) {
-        synchronized (watchers) {
-            var unused = watches ? watchers.add(replica) : watchers.remove(replica);
+    boolean isOwn(String server) {
+        return ownId.equals(server);
+    }
+
+    /** Names a running server whose build is neither older nor newer by its names. */
+    public List<String> warnings() {
+        return peers.values().stream()
+                .flatMap(peer -> {
+                    Build build = peer.build;
+                    return build == null || build.conflict.isEmpty() || peer.answer.failed
+                            ? Stream.empty()
+                            : Stream.of("the build of server " + peer.id + build.conflict);
+                })
+                .limit(1)
+                .toList();
+    }
+
+    /** The current process of a server that has a replica of a local group. */
+    Peer peer(String server) {
+        Peer peer = peers.get(server);
+        if (peer == null) {
+            peer = peers.computeIfAbsent(server, id -> new Peer(id, null));
+            peer.askUnlessAskedSince(peer.startMs);
+        }
+        peer.neededMs = scheduler.nowMs();
+        return peer;
+    }
+
+    private void onProcess(String server, boolean followsCrash) {
+        Peer last = peers.get(server);
+        // A process that crashes before it has answered most likely had the build of the one before.
+        Peer next =
+                new Peer(server, !followsCrash || last == null ? null : last.build != null ? last.build : last.crashed);
+        peers.put(server, next);
+        next.askUnlessAskedSince(next.startMs);
+    }
+
+    /** Answers without news are gathered, because a review takes time for each group. */
+    private void reviewSoon(boolean isUrgent) {
+        if (!isReviewDue.getAndSet(true) || isUrgent) {
+            scheduler.schedule(isUrgent ? 0 : POLL_MS, () -> {
+                if (isReviewDue.getAndSet(false)) {
+                    groups.values().forEach(OlderBuild::review);
+                }
+            });
         }
     }
 
-    private void notifyWatchers() {
-        List<OlderBuild> all;
-        synchronized (watchers) {
-            all = List.copyOf(watchers);
+    private Build compare(long digest, BuildNames other) {
+        Optional<String> lackedHere = own.firstLackedOf(other);
+        Optional<String> lackedThere = other.firstLackedOf(own);
+        boolean isNewer = lackedHere.isPresent();
+        String conflict = "";
+        if (lackedHere.isPresent() && lackedThere.isPresent()) {
+            // A server of 0.13 reports no answers and compares no digests, so it could hand the leadership back.
+            isNewer = !other.answers().isEmpty() && ownDigest < digest;
+            conflict = " lacks \"" + lackedThere.get() + "\", and this server's lacks \"" + lackedHere.get()
+                    + "\", so either may be the older one; " + (isNewer ? "this" : "that") + " one counts as older."
+                    + " Declare a removed field with @Removed, and remove anything else in a deploy of its own";
         }
-        all.forEach(OlderBuild::review);
-    }
-
-    private Answer decode(long askedMs, Answer last, byte[] bytes) {
-        Wire.Reader in = new Wire.Reader(bytes);
-        in.unsignedByte();
-        Set<Long> groups = Set.copyOf(in.numbers());
-        long digest = in.number();
-        return new Answer(
-                askedMs, digest, digest == last.digest ? last.names : own.leftTo(BuildNames.read(in)), groups, false);
+        boolean takesInputs = isNewer
+                || (lackedThere.isEmpty() && other.lackedSentNamesOf(own).isEmpty());
+        return new Build(digest, isNewer, takesInputs ? own.lackedSentNamesOf(other) : Set.of(), conflict);
     }
 }

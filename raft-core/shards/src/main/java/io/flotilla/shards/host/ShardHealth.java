@@ -49,6 +49,7 @@ public final class ShardHealth {
     private record Led(long group, ShardState state, HiddenTotals totals) {}
 
     private final Supplier<NodeHost> host;
+    private final Supplier<List<String>> buildWarnings;
     /** By group: the task that moves keys while the local replica leads. */
     private final Map<Long, LeaderTask> tasks = new ConcurrentSkipListMap<>();
     /** By group with keys: all tasks of the local replica. */
@@ -57,7 +58,8 @@ public final class ShardHealth {
     private final Set<String> warnings = new ConcurrentSkipListSet<>();
 
     /** @param host throws a {@link FlotillaException} while there is none */
-    public ShardHealth(Supplier<NodeHost> host) {
+    public ShardHealth(Supplier<NodeHost> host, Supplier<List<String>> buildWarnings) {
+        this.buildWarnings = buildWarnings;
         this.host = host;
     }
 
@@ -84,6 +86,7 @@ public final class ShardHealth {
 
     public List<String> warnings() {
         List<String> lines = new ArrayList<>(warnings);
+        lines.addAll(buildWarnings.get());
         localMap()
                 .filter(map -> !map.leftBehind.isEmpty())
                 .ifPresent(map ->

@@ -3,10 +3,12 @@ package io.flotilla.shards.recording;
 import io.flotilla.shards.format.Wire;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * The kinds, records, fields and constants that a build of entities knows. Each name is a {@link #root}, and then a
@@ -15,54 +17,60 @@ import java.util.function.Function;
  * @param stored those of states and rows
  * @param sent the kinds, and those of commands, queries, messages and events
  * @param removed the fields whose removal the build declares
+ * @param answers those of the answers to commands and queries; empty for a server of 0.13
  */
-public record BuildNames(Set<String> stored, Set<String> sent, Set<String> removed) {
-    public static final BuildNames NONE = new BuildNames(Set.of(), Set.of(), Set.of());
+public record BuildNames(Set<String> stored, Set<String> sent, Set<String> removed, Set<String> answers) {
+    public static final BuildNames NONE = new BuildNames(Set.of(), Set.of(), Set.of(), Set.of());
 
     private static final String END_OF_ROOT = ":";
 
-    /** The start of the names within one state, one collection of rows, one event, or the inputs of one kind. */
+    /** The start of the names within one state, one collection of rows, one event or answer, or a kind's inputs. */
     public static String root(String text) {
         return text + END_OF_ROOT;
     }
 
     public static BuildNames union(Collection<BuildNames> parts) {
         return new BuildNames(
-                union(parts, BuildNames::stored), union(parts, BuildNames::sent), union(parts, BuildNames::removed));
+                union(parts, BuildNames::stored),
+                union(parts, BuildNames::sent),
+                union(parts, BuildNames::removed),
+                union(parts, BuildNames::answers));
     }
 
     /**
-     * Returns the names for which this build leaves its work to the other. The other must have the name, and lack no
-     * field of a state or row that both have. For a name that is only sent, it must lack nothing at all. So of two
-     * builds, at most one ever leaves work to the other, and a newer field counts for more than a retired command.
+     * Returns a name of the other build's states, rows or answers that this build lacks. Only the answers to calls that
+     * both know count, so that a build does not become older by retiring a command.
      */
-    public Set<String> leftTo(BuildNames other) {
-        Set<String> names = new TreeSet<>();
-        if (stored.stream().allMatch(name -> other.covers(name) || !other.stored.contains(rootOf(name)))) {
-            names.addAll(other.stored);
-        }
-        if (stored.stream().allMatch(other::covers) && sent.stream().allMatch(other::covers)) {
-            names.addAll(other.sent);
-        }
+    public Optional<String> firstLackedOf(BuildNames other) {
+        return Stream.concat(
+                        other.stored.stream(), other.answers.stream().filter(name -> answers.contains(rootOf(name))))
+                .filter(name -> !covers(name))
+                .findFirst();
+    }
+
+    /** Returns the names that the other build sends, and that this build lacks. */
+    public Set<String> lackedSentNamesOf(BuildNames other) {
+        Set<String> names = new TreeSet<>(other.sent);
         names.removeIf(this::covers);
         return names;
     }
 
     public void writeTo(Wire.Writer out) {
-        for (Set<String> names : List.of(stored, sent, removed)) {
+        for (Set<String> names : List.of(stored, sent, removed, answers)) {
             out.number(names.size());
             names.forEach(out::text);
         }
     }
 
     public static BuildNames read(Wire.Reader in) {
-        return new BuildNames(readNames(in), readNames(in), readNames(in));
+        return new BuildNames(readNames(in), readNames(in), readNames(in), in.hasMore() ? readNames(in) : Set.of());
     }
 
     /** A removed field takes all names within it along. */
     private boolean covers(String name) {
         return stored.contains(name)
                 || sent.contains(name)
+                || answers.contains(name)
                 || removed.stream()
                         .anyMatch(field -> name.startsWith(field)
                                 && (name.length() == field.length()

@@ -8,6 +8,7 @@ import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.partition.CallWatch;
 import io.flotilla.shards.partition.OutsideLimits;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the calls that change one group's keys, and turns whatever each returns or throws into a result. */
@@ -100,6 +101,7 @@ final class CallRunner {
     private byte[] runHandler(CallWatch.Kind kind, Recorder partition, Call call) {
         HandlerThread thread = HandlerThread.enter(partition.key(), host.reachesOwnService(), host.mustWait());
         try {
+            thread.requireOwnCall(Set.of());
             byte[] answer = call.run(partition);
             partition.count(answer.length);
             partition.close();

@@ -10,7 +10,7 @@ import java.util.function.Predicate;
  *
  * @param reachesOwnService whether a host, a client or a sender calls the service that runs these handlers
  * @param proposer proposes an attempt to its group, without waiting. It may drop the attempt
- * @param mustWait whether a call with these unknown names is left to another server
+ * @param mustWait whether a call with these unknown names, or with none, is left to another server
  */
 public record HandlerHost(
         SlowCalls slowCalls,

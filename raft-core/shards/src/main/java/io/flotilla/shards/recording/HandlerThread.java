@@ -54,9 +54,20 @@ public final class HandlerThread {
      */
     public static void onUnknown(Set<String> names) {
         HandlerThread current = names.isEmpty() ? null : CURRENT.get();
-        if (current != null && (current.mustWait || current.isLeftToOthers.test(names))) {
-            current.mustWait = true;
-            throw new MustWait("a newer build has written " + names);
+        if (current != null) {
+            current.requireOwnCall(names);
+        }
+    }
+
+    /**
+     * Call it before the handler, without names.
+     *
+     * @throws MustWait if a call with these unknown names is left to another server
+     */
+    void requireOwnCall(Set<String> names) {
+        if (mustWait || isLeftToOthers.test(names)) {
+            mustWait = true;
+            throw new MustWait("the call is left to a newer build");
         }
     }
 

@@ -7,6 +7,7 @@ import io.flotilla.shards.partition.OutsideLimits;
 import io.flotilla.shards.partition.PartitionView;
 import io.flotilla.shards.partition.Queries;
 import io.flotilla.statemachine.StopSignal;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +48,7 @@ public final class QueryRunner implements Queries {
         HandlerThread thread = HandlerThread.enter(key, host.reachesOwnService(), host.mustWait());
         try {
             slowCalls.add(running);
+            thread.requireOwnCall(Set.of());
             byte[] answer = application.lookup(query, partition.in(view));
             requireAnswerable(thread);
             return answer;

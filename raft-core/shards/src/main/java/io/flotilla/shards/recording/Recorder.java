@@ -50,8 +50,6 @@ public final class Recorder implements ReadView {
     private Layer writes;
     private @Nullable Thread owner = Thread.currentThread();
     private @Nullable RuntimeException storageFailure;
-    private byte @Nullable [] peekedRow;
-    private byte @Nullable [] peeked;
     private long readBytes;
     private long bytes;
 
@@ -84,17 +82,10 @@ public final class Recorder implements ReadView {
             return writes.get(stored);
         }
         countRead(0);
-        byte[] value = Arrays.equals(stored, peekedRow) ? peeked : below(stored);
+        byte[] value = below(stored);
         add(RecordedReads.Read.ofRow(row, value));
         countRead(value == null ? 0 : value.length);
         return value;
-    }
-
-    /** Reads a row before the handler runs, without making the call depend on it. */
-    public byte @Nullable [] peek(byte[] row) {
-        peekedRow = stored(row);
-        peeked = below(peekedRow);
-        return peeked;
     }
 
     private byte @Nullable [] below(byte[] stored) {
