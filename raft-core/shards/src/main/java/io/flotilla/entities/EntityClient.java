@@ -176,7 +176,7 @@ public final class EntityClient<E extends Entity<?>> {
     private static <C> LoadReport<C> ofInputs(LoadReport<?> report) {
         List<LoadReport.Failure<C>> failures =
                 report.failures().stream().map(EntityClient::<C>ofInput).toList();
-        return new LoadReport<>(report.applied(), report.rejected(), failures, report.complete());
+        return new LoadReport<>(report.applied(), report.rejected(), failures, report.inputLeft());
     }
 
     @SuppressWarnings("unchecked") // the load has sent each input as its command

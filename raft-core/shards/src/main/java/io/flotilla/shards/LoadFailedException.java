@@ -25,7 +25,8 @@ public final class LoadFailedException extends RuntimeException {
         long taken = report.applied() + report.rejected() + report.failures().size();
         return "the load has read " + taken + " commands and applied " + report.applied() + ", but "
                 + report.failures().size()
-                + " have no result; correct the cause, and repeat it with the same request ids. The first has the index "
+                + " have no result" + (report.inputLeft() ? ", and the rest of its input was not read" : "")
+                + "; correct the cause, and repeat it with the same request ids. The first has the index "
                 + first.index() + ": " + first.cause().getMessage();
     }
 }

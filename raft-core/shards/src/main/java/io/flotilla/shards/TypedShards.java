@@ -183,7 +183,7 @@ public final class TypedShards<C, Q, R> {
         }
         LoadReport<C> all = load.report();
         LoadReport<C> report =
-                new LoadReport<>(all.applied() - rejected.get(), rejected.get(), all.failures(), all.complete());
+                new LoadReport<>(all.applied() - rejected.get(), rejected.get(), all.failures(), all.inputLeft());
         if (!report.failures().isEmpty()) {
             throw new LoadFailedException(report);
         }

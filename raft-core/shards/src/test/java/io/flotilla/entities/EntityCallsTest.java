@@ -350,12 +350,13 @@ class EntityCallsTest {
         assertThat(report.applied()).isEqualTo(3);
         assertThat(report.rejected()).isOne();
         assertThat(report.complete()).isFalse();
+        assertThat(report.inputLeft()).isFalse();
         assertThat(report.failures())
                 .singleElement()
                 .matches(failure -> failure.command().key().isEmpty());
         assertThat(rejected).containsExactly("a exists");
         assertThat(boxes.load(Stream.of(new KeyedCommand<>("a", new Box.Run(1))), 4))
-                .isEqualTo(new LoadReport<>(0, 1, List.of(), true));
+                .isEqualTo(new LoadReport<>(0, 1, List.of(), false));
         assertThat(boxes.search("all", Box.Get.class)
                         .descending()
                         .run(new Box.Get())

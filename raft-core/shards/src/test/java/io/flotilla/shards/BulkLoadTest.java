@@ -69,6 +69,7 @@ class BulkLoadTest {
         assertThat(results).containsExactly("a", "a", "ac");
         assertThat(report.applied()).isEqualTo(3);
         assertThat(report.complete()).isFalse();
+        assertThat(report.inputLeft()).isFalse();
         assertThat(report.failures())
                 .allMatch(failure -> failure.cause() instanceof FlotillaException.InvalidRequest)
                 .extracting(LoadReport.Failure::index)
@@ -81,6 +82,7 @@ class BulkLoadTest {
                 shards.proposeAll(Stream.generate(() -> new KeyedCommand<>("", new Script(""))), 10));
 
         assertThat(report.complete()).isFalse();
+        assertThat(report.inputLeft()).isTrue();
         assertThat(report.failures()).hasSize(LoadReport.MAX_FAILURES + 9);
         assertThatThrownBy(() -> shards.proposeAll(List.of(), 0)).isInstanceOf(FlotillaException.InvalidRequest.class);
     }

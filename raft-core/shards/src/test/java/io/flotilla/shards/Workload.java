@@ -282,7 +282,8 @@ final class Workload {
             loads++;
             endFailedAppends(report, ends);
             if ((report.applied() == commands.size()) != report.complete()
-                    || (report.applied() + report.failures().size() != commands.size() && !hasOutage(report))
+                    || (report.applied() + report.failures().size() != commands.size()) != report.inputLeft()
+                    || (report.inputLeft() && !hasOutage(report))
                     || !ends.values().stream().allMatch(CompletableFuture::isDone)) {
                 violations.add(ONE_LOAD + ", but ends with " + report);
             }

@@ -84,7 +84,7 @@ class Routes {
     }
 
     /** @param rejected the lines whose order existed already */
-    record Loaded(long placed, long rejected, List<String> failures, boolean complete) {}
+    record Loaded(long placed, long rejected, List<String> failures, boolean complete, boolean inputLeft) {}
 
     private final EntityClient<Order> orders;
     private final EntityClient<Stock> stocks;
@@ -178,7 +178,7 @@ class Routes {
                                                 .floorEntry(failure.index())
                                                 .getValue()))
                 .toList();
-        return new Loaded(report.applied(), report.rejected(), failures, report.complete());
+        return new Loaded(report.applied(), report.rejected(), failures, report.complete(), report.inputLeft());
     }
 
     @ExceptionHandler(FlotillaException.Rejected.class)

@@ -148,7 +148,7 @@ public final class BulkLoad<C, R> {
     /** Call it when the load has ended. */
     public LoadReport<C> report() {
         failures.sort(Comparator.comparingLong(LoadReport.Failure::index));
-        return new LoadReport<>(applied, failures, failures.isEmpty()); // only failures stop a load
+        return new LoadReport<>(applied, 0, failures, isStopped() && input.hasNext());
     }
 
     private long inWindow() {
