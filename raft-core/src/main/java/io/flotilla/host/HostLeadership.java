@@ -1,8 +1,10 @@
 package io.flotilla.host;
 
 import io.flotilla.engine.Engine;
+import io.flotilla.engine.flow.PeerLinks;
 import io.flotilla.engine.worker.Control;
 import io.flotilla.host.replicas.LocalReplicas;
+import io.flotilla.raft.Serving;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ServingState;
 import io.flotilla.request.LeaderCalls;
@@ -28,6 +30,21 @@ record HostLeadership(Engine engine, LocalReplicas replicas) implements Leadersh
         return engine.network()
                 .links()
                 .isSilent(hostId, time.toNanos(), engine.network().clock().nanoTime());
+    }
+
+    @Override
+    public boolean isSlow(String hostId) {
+        return engine.network()
+                .incarnations()
+                .loads()
+                .isSlow(hostId, engine.network().clock().nanoTime());
+    }
+
+    @Override
+    public boolean isLate(Duration roundTrip) {
+        PeerLinks links = engine.network().links();
+        return roundTrip.toNanos() - links.medianRoundTripNs()
+                > Serving.lagLimitNs(links.timings().electionTimeoutNs());
     }
 
     @Override

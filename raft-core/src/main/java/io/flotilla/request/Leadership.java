@@ -18,6 +18,12 @@ public interface Leadership {
     /** Whether nothing has arrived from a peer for this long. */
     boolean isSilent(String hostId, Duration time);
 
+    /** Whether a peer announces that its commits have been much slower than those of the others for some seconds. */
+    boolean isSlow(String hostId);
+
+    /** Whether an answer that has taken this long has waited in a queue for a large part of an election timeout. */
+    boolean isLate(Duration roundTrip);
+
     /**
      * The groups whose local replica runs, keeps up, and does not differ from its group. Empty while the host drains,
      * or its log store is blocked.

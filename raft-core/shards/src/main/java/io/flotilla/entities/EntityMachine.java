@@ -141,6 +141,7 @@ final class EntityMachine implements LeaderMachine {
         Object query = decode(target.kind, target.kind.requests, Arrays.copyOfRange(payload, start, payload.length));
         Handler handler = handlerOf(target, query, Handler.Role.QUERY);
         StoredView<?> view = new StoredView<>(target.served, target.id, partition);
+        view.checkState(view.storedState());
         Object answer = handler.call(target.entity, query, view);
         return answer == null ? null : handler.encodeAnswer(answer);
     }
@@ -157,6 +158,7 @@ final class EntityMachine implements LeaderMachine {
 
     private @Nullable Object run(Handler handler, Target target, Object input, Recorder partition) throws Exception {
         RecordedContext<?> context = new RecordedContext<>(target.served, target.id, partition, this::serves);
+        context.checkState(partition.peek(StoredView.STATE));
         Object answer = handler.call(target.entity, input, context);
         context.end();
         return answer;

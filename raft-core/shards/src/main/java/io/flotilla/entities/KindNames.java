@@ -13,9 +13,11 @@ import java.util.TreeSet;
 /** The names that this build knows of one kind, and the search for others in its JSON. Immutable. */
 final class KindNames {
     final BuildNames all;
+    final NameTree state;
     final NameTree inputs;
 
     private final String kind;
+    private final Map<String, NameTree> rows = new HashMap<>();
     private final Map<String, NameTree> events = new HashMap<>();
 
     KindNames(
@@ -30,9 +32,9 @@ final class KindNames {
         Set<String> sent = new TreeSet<>(Set.of(kind));
         NameTree.Names ofStored = new NameTree.Names(stored, removed);
         NameTree.Names ofSent = new NameTree.Names(sent, removed);
-        NameTree.of(BuildNames.root(kind + " state"), stateType, ofStored);
+        state = NameTree.of(BuildNames.root(kind + " state"), stateType, ofStored);
         for (Rows<?> each : collections) {
-            NameTree.of(BuildNames.root(kind + " rows " + each.name), each.type, ofStored);
+            rows.put(each.name, NameTree.of(BuildNames.root(kind + " rows " + each.name), each.type, ofStored));
         }
         inputs = NameTree.ofChoice(
                 BuildNames.root(kind + " input"),
@@ -49,6 +51,11 @@ final class KindNames {
                     new NameTree.Names(answers, removed));
         }
         all = new BuildNames(stored, sent, removed, answers);
+    }
+
+    Set<String> unknownInRow(Rows<?> collection, byte[] json) {
+        NameTree tree = rows.get(collection.name);
+        return tree == null ? Set.of() : tree.unknownIn(json);
     }
 
     boolean declaresEvent(String name) {

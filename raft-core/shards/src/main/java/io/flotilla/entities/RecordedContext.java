@@ -48,7 +48,7 @@ final class RecordedContext<S extends Record> extends StoredView<S> implements C
     public <T extends Record> void put(Rows<T> rows, String key, T value) {
         Objects.requireNonNull(value, "the value of a row; call remove() to remove it");
         byte[] row = declared(rows).storedKey(key);
-        byte[] replaced = partition.get(row);
+        byte[] replaced = checkRow(rows, partition.get(row));
         partition.put(row, ofStored(() -> unknownFields.encode(rows, row, value, replaced)));
     }
 

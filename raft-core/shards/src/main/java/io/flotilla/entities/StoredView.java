@@ -8,6 +8,7 @@ import io.flotilla.json.internal.EntityJson;
 import io.flotilla.json.internal.RowJson;
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.shards.partition.OutsideLimits;
+import io.flotilla.shards.recording.HandlerThread;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -66,7 +67,8 @@ class StoredView<S extends Record> implements View<S> {
     public final <T extends Record> Optional<T> get(Rows<T> collection, String key) {
         byte[] row = declared(collection).storedKey(key);
         onRead(row);
-        return Optional.ofNullable(rows.get(row)).map(json -> ofStored(() -> decodeRow(collection, row, json)));
+        return Optional.ofNullable(checkRow(collection, rows.get(row)))
+                .map(json -> ofStored(() -> decodeRow(collection, row, json)));
     }
 
     @Override
@@ -88,11 +90,27 @@ class StoredView<S extends Record> implements View<S> {
         if (bytes[0] > MAX_LIST_BYTES) {
             throw new OutsideLimits("a list may have " + MAX_LIST_BYTES + " bytes; lower its limit");
         }
+        found.forEach(row -> checkRow(collection, row.value()));
         return found.stream()
                 .map(row -> new Rows.Row<>(
                         new String(row.key(), prefix.length, row.key().length - prefix.length, UTF_8),
                         ofStored(() -> decodeRow(collection, row.key(), row.value()))))
                 .toList();
+    }
+
+    /** Call it before the handler, because a newer build may obey a field of the state in every handler. */
+    final void checkState(byte @Nullable [] json) {
+        if (json != null) {
+            HandlerThread.onUnknown(kind.names.state.unknownIn(json));
+        }
+    }
+
+    /** Ends the call if the row has a name that a newer server knows. Returns the row. */
+    final byte @Nullable [] checkRow(Rows<?> collection, byte @Nullable [] json) {
+        if (json != null) {
+            HandlerThread.onUnknown(kind.names.unknownInRow(collection, json));
+        }
+        return json;
     }
 
     /** The call asks for a row, which may not exist. */

@@ -48,11 +48,13 @@ class EntityCampaignTest {
     @Test
     void seedsWithTwoBuildsKeepTheInvariants() {
         Map<String, Integer> reached =
-                reach(FIRST, Math.max(1, SEEDS / 4), seed -> new TwoBuildsRun(seed, false).run().reached);
+                reach(FIRST, Math.max(1, SEEDS / 3), seed -> new TwoBuildsRun(seed, false).run().reached);
         if (SEEDS >= 20) {
             assertThat(reached)
                     .containsKeys("newer answer beside an older build", "older answer without a newer voter")
                     .containsKeys("new names: STATE", "new names: ROWS", "new names: ANSWER", "new names: ALL")
+                    .containsKeys("new names: STATE_AND_DROPPED_ANSWER", "new names: ROWS_AND_DROPPED_ANSWER")
+                    .containsKeys("first crash of a newer host", "second crash of a newer host")
                     .containsKeys("partition of an older host", "partition of a newer host")
                     .containsKeys(
                             "settled with 1 newer",

@@ -4,11 +4,13 @@ import static io.flotilla.shards.ShardStage.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.entities.Command;
 import io.flotilla.entities.Context;
 import io.flotilla.entities.Entities;
 import io.flotilla.entities.Entity;
 import io.flotilla.entities.EntityClient;
 import io.flotilla.entities.Kind;
+import io.flotilla.entities.Query;
 import io.flotilla.entities.View;
 import io.flotilla.json.Removed;
 import io.flotilla.shards.TwoBuilds.Answer;
@@ -17,6 +19,7 @@ import io.flotilla.shards.TwoBuilds.Get;
 import io.flotilla.shards.TwoBuilds.Newer;
 import io.flotilla.shards.TwoBuilds.Older;
 import io.flotilla.shards.TwoBuilds.Use;
+import io.flotilla.shards.TwoBuilds.WithNote;
 import io.flotilla.shards.format.Wire;
 import io.flotilla.shards.recording.BuildNames;
 import io.flotilla.shards.recording.LeaderMachine;
@@ -24,8 +27,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -70,7 +76,35 @@ class OlderBuildTest extends ShardFaults {
         }
     }
 
+    @Kind("card")
+    static final class WithRemovedNote extends Entity<Older.State> {
+        @Removed("note")
+        record Summary(boolean newer, long uses) {}
+
+        record Get() implements Query<Summary> {}
+
+        Answer on(Use use, Context<Older.State> card) {
+            return new Answer(true, 0);
+        }
+
+        Summary on(Get get, View<Older.State> card) {
+            return new Summary(true, 0);
+        }
+    }
+
+    @Kind("page")
+    static final class Page extends Entity<Page.Text> {
+        record Text(String text) {}
+
+        record Write(String text) implements Command<Void> {}
+
+        void on(Write write, Context<Text> page) {
+            page.set(new Text(write.text));
+        }
+    }
+
     private boolean mayHang;
+    private int groups = 1;
 
     @AfterEach
     void close() {
@@ -141,15 +175,28 @@ class OlderBuildTest extends ShardFaults {
     }
 
     @Test
+    void newerVoterCountsAtOnceAfterOneCrash() {
+        EntityClient<Newer> cards = start(id -> Change.ROWS.build(id.equals("h1")));
+        for (int i = 0; i < 2; i++) {
+            cluster.crash("h1");
+            assertThat(cluster.await(cards.call("a", new Use())).newer()).isFalse();
+            cluster.start("h1");
+            cluster.stage.runFor(5_000);
+
+            assertThat(cluster.await(cards.call("a", new Use())).newer()).isTrue();
+            assertThat(warnings()).isEmpty();
+            cluster.stage.runFor(60_000);
+        }
+    }
+
+    @Test
     void newerVoterThatKeepsCrashingCountsAfterAMinuteUp() {
         EntityClient<Newer> cards = start(id -> Change.ALL.build(id.equals("h1")));
-        cluster.crash("h1");
-        assertThat(cluster.await(cards.call("a", new Use())).newer()).isFalse();
-        cluster.start("h1");
+        crashTwice(cards);
         long term = host("h2").leader(FIRST).term();
-
         for (int i = 0; i < 8; i++) {
             cluster.stage.runFor(10_000);
+            assertThat(warnings()).singleElement().asString().contains("newer voter h1", "crashed twice");
             restart("h1");
             assertThat(cluster.await(cards.call("a", new Use())).newer()).isFalse();
         }
@@ -157,6 +204,153 @@ class OlderBuildTest extends ShardFaults {
 
         cluster.stage.runFor(65_000);
         assertThat(cluster.await(cards.call("a", new Use())).newer()).isTrue();
+        assertThat(warnings()).isEmpty();
+    }
+
+    @Test
+    void newerVoterThatKeepsCrashingStillGetsTheIdsWithItsFields() {
+        EntityClient<Newer> cards = start(id -> Change.STATE.build(id.equals("h1")));
+        cluster.await(cards.call("frozen", new Newer.Freeze()));
+        crashTwice(cards);
+        cluster.stage.runFor(5_000);
+
+        assertThat(cluster.await(cards.call("a", new Use())).newer()).isFalse();
+        assertThat(cluster.await(cards.call("frozen", new Use())).newer()).isTrue();
+    }
+
+    @Test
+    void newerVoterThatDiffersFromItsGroupCannotLead() {
+        EntityClient<Newer> cards = start(id -> Change.ROWS.build(id.equals("h1")));
+        AtomicBoolean isDue = new AtomicBoolean(true);
+        cluster.around = (group, command, store, update) -> {
+            if (group == FIRST && isDue.getAndSet(false)) {
+                store.put(new byte[] {-1, -1}, new byte[] {1}); // the leader applies first
+            }
+            return update.call();
+        };
+        assertThat(cluster.await(cards.call("a", new Use())).newer()).isTrue();
+        assertThat(cluster.await(host("h2").groups().checkConsistency(FIRST, TIMEOUT))
+                        .divergent())
+                .containsExactly("h1");
+        cluster.stage.runFor(5_000);
+        long term = host("h2").leader(FIRST).term();
+
+        assertThat(cluster.await(cards.call("a", new Use())).newer()).isFalse();
+        assertThat(failureOf(cards.call("a", new Newer.Freeze()))).isInstanceOf(FlotillaException.Unsupported.class);
+        cluster.stage.runFor(30_000);
+        assertThat(host("h2").leader(FIRST).term()).isEqualTo(term);
+        assertThat(warnings()).singleElement().asString().contains("newer voter h1", "differs");
+    }
+
+    @Test
+    void voterThatIsDownIsNotPolledUntilItIsHeard() {
+        EntityClient<Newer> cards = start(id -> Change.ROWS.build(id.equals("h1")));
+        cluster.stage.partition(List.of("h1"), List.of("h2", "h3", "h4"));
+        cluster.stage.runFor(30_000);
+        assertThat(cluster.await(cardsOn("h2").call("a", new Use())).newer()).isFalse();
+
+        long askedMs = cluster.service("h2").peerBuilds.lastAskedMs("h1");
+        cluster.stage.runFor(120_000);
+        assertThat(cluster.service("h2").peerBuilds.lastAskedMs("h1"))
+                .isPositive()
+                .isEqualTo(askedMs);
+
+        cluster.stage.heal();
+        cluster.stage.runFor(15_000);
+        assertThat(cluster.await(cards.call("a", new Use())).newer()).isTrue();
+    }
+
+    /** With the largest writes, the link is too thin even for a follower. With the others, only for all leaders. */
+    @ParameterizedTest
+    @ValueSource(ints = {500, 800, 2_000})
+    void canaryOnAThinLinkFailsNoWrite(int bytes) {
+        groups = 6;
+        Set<String> upgraded = new TreeSet<>();
+        start(id -> Entities.of(upgraded.contains(id) ? new TwoBuilds.WithRows() : new Older(), new Page())
+                .get());
+        EntityClient<Page> pages = EntityClient.of(Shards.of(cluster.client("web"), cluster.scheduler), Page.class);
+        cluster.await(host("h1").drain(TIMEOUT));
+        cluster.crash("h1");
+        upgraded.add("h1");
+        cluster.stage.world().network().setBandwidth(1, 2_500);
+
+        List<CompletableFuture<Void>> writes = new ArrayList<>();
+        List<Boolean> leadsAll = new ArrayList<>();
+        for (int second = 0; second < 90; second++) {
+            if (second == 3) {
+                cluster.start("h1");
+            }
+            for (int i = 0; i < 200; i++) {
+                String text = String.valueOf(i % 7).repeat(bytes);
+                writes.add(pages.withTimeout(Duration.ofSeconds(5)).call("p" + i % 100, new Page.Write(text)));
+                cluster.stage.runFor(5);
+            }
+            leadsAll.add(LongStream.range(FIRST, FIRST + groups)
+                    .allMatch(group -> host("h2").leader(group).hostId().equals("h1")));
+        }
+        cluster.until(() -> writes.stream().allMatch(CompletableFuture::isDone));
+
+        assertThat(writes.stream()
+                        .filter(CompletableFuture::isCompletedExceptionally)
+                        .count())
+                .isZero();
+        assertThat(leadsAll.subList(bytes == 2_000 ? 0 : 30, 90)).containsOnly(false);
+        assertThat(warnings()).anyMatch(line -> line.contains("newer voter h1") && line.contains("link"));
+    }
+
+    @Test
+    void newLeaderDoesNotWaitForANewerVoterThatLags() {
+        mayHang = true;
+        EntityClient<Newer> cards = start(id -> Change.ALL.build(id.equals("h1")));
+        cluster.await(host("h1").drain(TIMEOUT));
+        cluster.around = (group, command, store, update) -> {
+            if (group == FIRST) {
+                cluster.stage.block("h1", 400);
+            }
+            return update.call();
+        };
+        for (int i = 0; i < 100; i++) {
+            if (i == 20) {
+                host("h1").undrain();
+                cluster.await(host("h2").transferLeadership(FIRST, leader().equals("h2") ? "h3" : "h2", TIMEOUT));
+            }
+            var call = cardsOn("h2").withTimeout(Duration.ofSeconds(3)).call("a", new Use());
+            assertThat(cluster.await(call).uses()).isEqualTo(i + 1);
+            cluster.stage.runFor(100);
+        }
+    }
+
+    @Test
+    void newCommandCountsForMoreThanADroppedFieldOfAnAnswer() {
+        EntityClient<Newer> cards = start(id -> Entities.of(id.equals("h1") ? new WithCommand() : new WithNote())
+                .get());
+        cluster.await(host("h2").transferLeadership(FIRST, "h2", TIMEOUT));
+
+        assertThat(cluster.await(cards.call("a", new Newer.Freeze())).newer()).isTrue();
+        cluster.stage.runFor(5_000);
+        assertThat(cluster.await(cards.call("a", new Use())).newer()).isTrue();
+    }
+
+    /** By its names, such a deploy is the rollback of a new field. Only the build with the field suits all callers. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void buildThatOnlyDropsAFieldOfAnAnswerYieldsUnlessItDeclaresThat(boolean isDeclared) {
+        start(id -> Entities.of(id.equals("h3") ? new WithNote() : isDeclared ? new WithRemovedNote() : new Older())
+                .get());
+        var unused = host("h2").transferLeadership(FIRST, "h1", TIMEOUT);
+        cluster.stage.runFor(5_000);
+
+        var answer =
+                cluster.await(EntityClient.of(cluster.on("h1"), WithNote.class).query("a", new WithNote.Get()));
+        if (isDeclared) {
+            assertThat(answer.newer()).isTrue();
+            assertThat(warnings()).isEmpty();
+        } else {
+            assertThat(answer.note()).isEqualTo("old");
+            assertThat(warnings())
+                    .isNotEmpty()
+                    .allMatch(line -> line.contains("Get:.note") && line.contains("@Removed"));
+        }
     }
 
     @Test
@@ -243,13 +437,13 @@ class OlderBuildTest extends ShardFaults {
         in.unsignedByte();
         BuildNames released = BuildNames.read(in);
 
-        assertThat(older.firstLackedOf(newer)).hasValue("card answer Get:.note");
-        assertThat(released.firstLackedOf(newer)).isEmpty();
-        assertThat(newer.firstLackedOf(released)).isEmpty();
+        assertThat(older.lackedOf(newer).get(BuildNames.Rank.ANSWERS)).contains("card answer Get:.note");
+        assertThat(released.lackedOf(newer)).doesNotContainKey(BuildNames.Rank.ANSWERS);
+        assertThat(newer.lackedOf(released)).isEmpty();
     }
 
     private EntityClient<Newer> start(Function<String, PartitionMachine> builds) {
-        cluster = new ShardStage(1, 1, mayHang);
+        cluster = new ShardStage(1, groups, mayHang);
         cluster.machinesOf = builds;
         cluster.sink = EventSink.forEach(event -> {});
         cluster.bootstrap();
@@ -264,6 +458,21 @@ class OlderBuildTest extends ShardFaults {
     private void restart(String id) {
         cluster.crash(id);
         cluster.start(id);
+    }
+
+    /** Afterwards an older server leads. */
+    private void crashTwice(EntityClient<Newer> cards) {
+        restart("h1");
+        cluster.stage.runFor(10_000);
+        cluster.crash("h1");
+        assertThat(cluster.await(cards.call("a", new Use())).newer()).isFalse();
+        cluster.start("h1");
+    }
+
+    private List<String> warnings() {
+        return VOTERS.stream()
+                .flatMap(id -> cluster.service(id).health.warnings().stream())
+                .toList();
     }
 
     private String leader() {

@@ -28,17 +28,27 @@ final class TwoBuilds {
         STATE(new Newer()),
         ROWS(new WithRows()),
         ANSWER(new WithAnswer()),
-        ALL(new WithAll());
+        ALL(new WithAll()),
+        STATE_AND_DROPPED_ANSWER(new WithNote(), new Newer()),
+        ROWS_AND_DROPPED_ANSWER(new WithNote(), new WithRows());
+
+        @SuppressWarnings("ImmutableEnumChecker") // these entities have no fields
+        private final Entity<?> older;
 
         @SuppressWarnings("ImmutableEnumChecker") // these entities have no fields
         private final Entity<?> entity;
 
         Change(Entity<?> entity) {
+            this(new Older(), entity);
+        }
+
+        Change(Entity<?> older, Entity<?> entity) {
+            this.older = older;
             this.entity = entity;
         }
 
         PartitionMachine build(boolean isNewer) {
-            return Entities.of(isNewer ? entity : new Older()).get();
+            return Entities.of(isNewer ? entity : older).get();
         }
     }
 
@@ -120,6 +130,20 @@ final class TwoBuilds {
 
         Detail on(Get get, View<Older.State> card) {
             return new Detail(true, card.state().uses, "new");
+        }
+    }
+
+    /** An older build with a field of an answer that the newer ones drop. */
+    @Kind("card")
+    static final class WithNote extends Entity<Older.State> {
+        record Get() implements Query<WithAnswer.Detail> {}
+
+        Answer on(Use use, Context<Older.State> card) {
+            return new Answer(false, card.set(new Older.State(card.state().uses + 1)).uses);
+        }
+
+        WithAnswer.Detail on(Get get, View<Older.State> card) {
+            return new WithAnswer.Detail(false, card.state().uses, "old");
         }
     }
 

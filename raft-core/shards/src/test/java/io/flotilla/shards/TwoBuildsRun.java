@@ -35,7 +35,7 @@ final class TwoBuildsRun extends ShardFaults {
     private static final int CARDS = 40;
     /** A host has caught up this long after its start, so it can lead. */
     private static final long CATCH_UP_MS = 5_000;
-    /** A host that has crashed, and has kept its build, counts only this long after its start. */
+    /** After a second crash within this time, a host that has kept its build counts only once it is up for as long. */
     private static final long AFTER_CRASH_MS = 60_000;
 
     /** How often each situation was reached. */
@@ -45,6 +45,9 @@ final class TwoBuildsRun extends ShardFaults {
     private final Set<String> newerHosts = new TreeSet<>();
     /** By running and connected host with the newer build: from when it can lead. */
     private final Map<String, Long> canLeadFromMs = new TreeMap<>();
+
+    /** By host whose newer build has crashed: when it has started again. */
+    private final Map<String, Long> restartedMs = new TreeMap<>();
 
     private final Set<String> frozen = new TreeSet<>();
     private final Set<String> delivered = new TreeSet<>();
@@ -62,7 +65,7 @@ final class TwoBuildsRun extends ShardFaults {
         count("new names: " + change);
         cluster.machinesOf = id -> {
             PartitionMachine build = change.build(newerHosts.contains(id));
-            return hidesNames ? withOlderNames((LeaderMachine) build) : build;
+            return hidesNames ? withOlderNames((LeaderMachine) build, change) : build;
         };
         cluster.sink = EmittedEvent.sink(event -> {
             if (cluster.up().stream().noneMatch(newerHosts::contains)) {
@@ -85,6 +88,10 @@ final class TwoBuildsRun extends ShardFaults {
                 String host = VOTERS.get(random.nextInt(VOTERS.size()));
                 boolean keepsBuild = random.nextInt(4) == 0;
                 restart(host, keepsBuild == newerHosts.contains(host));
+                while (newerHosts.contains(host) && random.nextInt(3) == 0) {
+                    cluster.stage.runFor(random.nextInt(12_000));
+                    restart(host, true);
+                }
                 cluster.stage.runFor(random.nextInt(12_000));
                 if (random.nextInt(3) == 0) {
                     cutOff(VOTERS.get(random.nextInt(VOTERS.size())));
@@ -115,8 +122,16 @@ final class TwoBuildsRun extends ShardFaults {
         cluster.crash(host);
         canLeadFromMs.remove(host);
         cluster.stage.runFor(random.nextInt(4_000));
+        long nowMs = cluster.stage.nowMs();
+        Long lastMs = restartedMs.remove(host);
         if (newer) {
-            canLeadFromMs.put(host, cluster.stage.nowMs() + CATCH_UP_MS + (newerHosts.add(host) ? 0 : AFTER_CRASH_MS));
+            // A peer may have noticed the last start late.
+            boolean isSecondCrash = lastMs != null && nowMs - lastMs < AFTER_CRASH_MS + CATCH_UP_MS;
+            if (!newerHosts.add(host)) {
+                restartedMs.put(host, nowMs);
+                count((isSecondCrash ? "second" : "first") + " crash of a newer host");
+            }
+            canLeadFromMs.put(host, nowMs + CATCH_UP_MS + (isSecondCrash ? AFTER_CRASH_MS : 0));
         } else {
             newerHosts.remove(host);
         }
@@ -137,8 +152,8 @@ final class TwoBuildsRun extends ShardFaults {
         count(fromMs == null ? "partition of an older host" : "partition of a newer host");
     }
 
-    private static LeaderMachine withOlderNames(LeaderMachine build) {
-        BuildNames older = ((LeaderMachine) Change.STATE.build(false)).names();
+    private static LeaderMachine withOlderNames(LeaderMachine build, Change change) {
+        BuildNames older = ((LeaderMachine) change.build(false)).names();
         BuildNames names = new BuildNames(older.stored(), build.names().sent(), older.removed(), older.answers());
         return (LeaderMachine) Proxy.newProxyInstance(
                 LeaderMachine.class.getClassLoader(),

@@ -18,13 +18,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides for one replica which work its build leaves to a newer one. It declines the leadership in favour of a voter
- * that can lead, if that voter's build is newer, or knows a command or an event that this replica has met. Without such
- * a voter, this build does the work. Thread safe, and no method blocks.
+ * that can lead, if that voter's build is newer, or has a name that this replica has met. A voter that keeps crashing,
+ * or is slow, counts only for such a name. Without a voter, this build does the work. Thread safe, and no method blocks.
  */
 public final class OlderBuild {
     private static final Duration TRANSFER = Duration.ofSeconds(3);
     /** After transfers have failed for this long, their target counts for as long as unable to lead. */
     private static final long UNABLE_MS = 10_000;
+    /** A transfer that takes longer has a target that lags, so a new leader then runs the calls that it knows. */
+    private static final long NEW_LEADER_WAIT_MS = 1_500;
 
     private final long group;
     private final PeerBuilds peers;
@@ -35,6 +37,8 @@ public final class OlderBuild {
     private volatile long servedTerm = -1;
     /** Whether the last review has found a voter to take over. */
     private volatile boolean declines;
+
+    private volatile @Nullable String warning;
 
     // Guarded by this.
     /** The unknown names for which the replica declines. A peer's build has each, so callers cannot add others. */
@@ -96,12 +100,14 @@ public final class OlderBuild {
             if (met.addAll(unknown.stream().filter(successor.names::contains).toList()) || !declines) {
                 scheduler.schedule(0, this::review);
             }
-            return true;
         }
-        if (!successor.awaitsAnswer && unknown.isEmpty() && info.replicaRole() == ReplicaRole.LEADER) {
+        boolean waits = successor.awaitsAnswer
+                || (successor.voter != null
+                        && (!unknown.isEmpty() || scheduler.nowMs() - termSinceMs < NEW_LEADER_WAIT_MS));
+        if (!waits && unknown.isEmpty() && info.replicaRole() == ReplicaRole.LEADER) {
             servedTerm = term;
         }
-        return successor.awaitsAnswer;
+        return waits;
     }
 
     /** Hands the leadership over, or ends the declining if no newer voter is left. */
@@ -111,6 +117,7 @@ public final class OlderBuild {
         if (open == null || info == null) {
             met.clear();
             declines = false;
+            warning = null;
             return;
         }
         Successor successor = find(open, info, met, true);
@@ -156,32 +163,48 @@ public final class OlderBuild {
         }
         unableUntilMs.values().removeIf(untilMs -> untilMs <= nowMs);
         Successor found = new Successor(null, Set.of(), false);
+        String passedOver = null;
+        boolean leads = info.replicaRole() == ReplicaRole.LEADER;
         // Each group begins with another voter, so that the newer servers share the leaderships.
         var voters = new ArrayList<>(info.membership().voters().entrySet());
         Collections.rotate(voters, (int) (group % Math.max(1, voters.size())));
         for (Map.Entry<Long, String> voter : voters) {
-            if (voter.getKey() == info.replicaId() || unableUntilMs.containsKey(voter.getValue())) {
+            if (voter.getKey() == info.replicaId()) {
                 continue;
             }
             // All voters are asked, in case the first one stops.
             PeerBuilds.Peer peer = peers.peer(voter.getValue());
             PeerBuilds.Build build = peer.build();
-            boolean isWanted = build != null
-                    && (!Collections.disjoint(build.names(), names)
-                            || (orNewer
-                                    && build.isNewer()
-                                    && (!peer.hasJustCrashed()
-                                            || voter.getKey() == info.leader().replicaId())));
-            boolean owesAnswer = (build == null || isWanted)
-                    && info.replicaRole() == ReplicaRole.LEADER
-                    && peer.owesAnswerSince(termSinceMs, open);
+            boolean hasName = build != null && !Collections.disjoint(build.names(), names);
+            boolean isNewer = orNewer && build != null && build.isNewer();
+            String obstacle =
+                    peer.obstacle(open, voter.getKey() == info.leader().replicaId());
+            boolean isWanted = hasName || (isNewer && obstacle == null);
+            boolean canLead = peer.canLead(group, open) && !unableUntilMs.containsKey(voter.getValue());
+            boolean owesAnswer = leads
+                    && (((build == null || isWanted) && peer.owesAnswerSince(termSinceMs, open))
+                            || (isWanted && canLead && !hasName && peer.mayBeCongested()));
             if (found.voter == null && owesAnswer) {
                 found = new Successor(null, Set.of(), true);
-            } else if (found.voter == null && build != null && isWanted && peer.canLead(group, open)) {
+            } else if (found.voter == null && build != null && isWanted && canLead) {
                 found = new Successor(voter.getValue(), build.names(), false);
+            } else if (leads && isNewer && peer.answers()) {
+                passedOver =
+                        "the older build of this server leads group " + group + ", and passes over the newer voter "
+                                + voter.getValue() + ": "
+                                + (obstacle != null ? obstacle : "it is drained or behind, or its replica differs");
             }
         }
+        if (orNewer) {
+            warning = found.voter == null ? passedOver : null;
+        }
         return found;
+    }
+
+    /** Names a newer voter that is up, and that this leader has passed over; null if there is none. */
+    @Nullable
+    String warning() {
+        return warning;
     }
 
     /** Null if the replica does not run. */

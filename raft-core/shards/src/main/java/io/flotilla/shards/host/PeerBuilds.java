@@ -7,12 +7,16 @@ import io.flotilla.shards.ShardScheduler;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.Wire;
 import io.flotilla.shards.recording.BuildNames;
+import io.flotilla.shards.recording.BuildNames.Rank;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
@@ -31,26 +35,28 @@ public final class PeerBuilds {
 
     private static final int FORMAT = 1;
     private static final long POLL_MS = 250;
-    /** A server that does not answer is asked for this long after it was last a voter of a local group. */
-    private static final long KEEP_ASKING_MS = 60_000;
-    /** A build that keeps crashing would otherwise take all leaderships down with it each time. */
+    /**
+     * After a second crash within this time, a server counts only once it has been up for as long. It would otherwise
+     * take all leaderships down with it each time.
+     */
     private static final long AFTER_CRASH_MS = 60_000;
+    /** A thin link looks fast again soon after its server has lost its groups, and each new attempt delays calls. */
+    private static final long AFTER_OVERLOAD_MS = 600_000;
 
     private static final Duration ASK = Duration.ofMillis(1_500);
     /** A server that is polled, and has been silent for this long, is down. */
     private static final Duration DOWN = Duration.ofSeconds(1);
+    /** After this silence, a server is no longer polled. */
+    private static final Duration GONE = Duration.ofSeconds(10);
 
     /**
      * Another build, compared with this one.
      *
-     * @param names the commands and events that this build leaves to it
-     * @param conflict describes the names that each lacks; empty unless both lack one
+     * @param isNewer whether this build leaves all calls to it
+     * @param names those for which this build leaves a call to it
+     * @param doubt says why the order of the builds may be wrong; otherwise empty
      */
-    record Build(long digest, boolean isNewer, Set<String> names, String conflict) {
-        boolean mayTakeWork() {
-            return isNewer || !names.isEmpty();
-        }
-    }
+    record Build(long digest, boolean isNewer, Set<String> names, String doubt) {}
 
     /** The groups that a server could lead when it was asked; none if it has not answered. */
     private record Answer(long askedMs, Set<Long> groups, boolean failed) {
@@ -63,16 +69,25 @@ public final class PeerBuilds {
         private final long startMs = scheduler.nowMs();
         /** The build of the server's previous process, if that has crashed. */
         private final @Nullable Build crashed;
+        /** Whether the previous process had itself just crashed. */
+        private final boolean followsSecondCrash;
 
         private volatile @Nullable Build build;
         private volatile Answer answer = Answer.NONE;
-        private volatile long neededMs = startMs;
+        /** Whether a local group has needed it. Any other peer is forgotten when it fails to answer. */
+        private volatile boolean isVoter;
+        /** The late answers in a row, up to two. */
+        private volatile int lateAnswers;
+
+        private volatile long overloadedUntilMs = Long.MIN_VALUE;
         /** When the latest question was due. Guarded by this. */
         private long askedMs = Long.MIN_VALUE;
 
-        private Peer(String id, @Nullable Build crashed) {
+        private Peer(String id, @Nullable Peer last, boolean followsCrash) {
             this.id = id;
-            this.crashed = crashed;
+            this.isVoter = last != null && last.isVoter;
+            this.crashed = last != null && followsCrash ? last.likelyBuild() : null;
+            this.followsSecondCrash = last != null && last.hasJustCrashed();
         }
 
         /** Null until the process has answered. */
@@ -85,9 +100,45 @@ public final class PeerBuilds {
             return answer.groups.contains(group) && !isDown(open);
         }
 
+        boolean answers() {
+            return !answer.failed;
+        }
+
+        /** One late answer can be a pause of either process, so the next one decides. */
+        boolean mayBeCongested() {
+            return lateAnswers > 0;
+        }
+
+        /**
+         * Why this process should not get the calls that this build can run; null if it should.
+         *
+         * @param leads whether it leads the group already. Only a lasting cause takes a group from it
+         */
+        @Nullable
+        String obstacle(NodeHost open, boolean leads) {
+            if (open.hooks().leadership().isSlow(id)) {
+                if (leads) {
+                    overloadedUntilMs = scheduler.nowMs() + AFTER_OVERLOAD_MS;
+                }
+                return "its disk or its link is slow";
+            } else if (leads) {
+                return null;
+            } else if (scheduler.nowMs() < overloadedUntilMs) {
+                return "its disk or its link has been slow while it led, less than ten minutes ago";
+            } else if (followsSecondCrash && hasJustCrashed()) {
+                return "it has crashed twice, and has been up for less than a minute";
+            }
+            return lateAnswers > 1 ? "it answers late, as on a congested link" : null;
+        }
+
         /** A server that was killed to get another build has not crashed. */
-        boolean hasJustCrashed() {
-            return crashed != null && crashed.equals(build) && scheduler.nowMs() - startMs < AFTER_CRASH_MS;
+        private boolean hasJustCrashed() {
+            return crashed != null && crashed.equals(likelyBuild()) && scheduler.nowMs() - startMs < AFTER_CRASH_MS;
+        }
+
+        /** A process that has not answered most likely has the build of the one before. */
+        private @Nullable Build likelyBuild() {
+            return build != null ? build : crashed;
         }
 
         /** Whether a question from this time or later is still to be answered. Asks one if there is none. */
@@ -143,13 +194,25 @@ public final class PeerBuilds {
                 return;
             }
             boolean hasChanged = next.failed != answer.failed || !next.groups.equals(answer.groups);
+            NodeHost open = Objects.requireNonNull(host);
+            Duration took = Duration.ofMillis(scheduler.nowMs() - next.askedMs);
+            lateAnswers = open.hooks().leadership().isLate(took) ? Math.min(2, lateAnswers + 1) : 0;
             answer = next;
             reviewSoon(hasChanged);
             Build known = build;
-            if (next.failed && scheduler.nowMs() - neededMs >= KEEP_ASKING_MS) {
+            if (next.failed && !isVoter && scheduler.nowMs() - startMs >= GONE.toMillis()) {
                 peers.remove(id, this);
-            } else if (known == null || known.mayTakeWork() || !known.conflict.isEmpty()) {
-                scheduler.schedule(POLL_MS, () -> askUnlessAskedSince(next.askedMs + 1));
+            } else if (known == null || !known.names.isEmpty() || !known.doubt.isEmpty()) {
+                scheduler.schedule(POLL_MS, () -> askAgain(open, next));
+            }
+        }
+
+        /** A server that is down gets no question until something arrives from it. */
+        private void askAgain(NodeHost open, Answer last) {
+            if (!last.failed || !open.hooks().leadership().isSilent(id, GONE)) {
+                askUnlessAskedSince(last.askedMs + 1);
+            } else if (!closed && equals(peers.get(id))) {
+                scheduler.schedule(DOWN.toMillis(), () -> askAgain(open, last));
             }
         }
     }
@@ -201,39 +264,41 @@ public final class PeerBuilds {
         return groups.computeIfAbsent(group, any -> new OlderBuild(group, this, scheduler, () -> host));
     }
 
+    /** For tests: the time of the last question that a server has answered or missed. */
+    public long lastAskedMs(String server) {
+        return peer(server).answer.askedMs;
+    }
+
     boolean isOwn(String server) {
         return ownId.equals(server);
     }
 
-    /** Names a running server whose build is neither older nor newer by its names. */
+    /** Names a running server whose build may be older or newer, and a newer voter that is passed over. */
     public List<String> warnings() {
-        return peers.values().stream()
-                .flatMap(peer -> {
-                    Build build = peer.build;
-                    return build == null || build.conflict.isEmpty() || peer.answer.failed
-                            ? Stream.empty()
-                            : Stream.of("the build of server " + peer.id + build.conflict);
-                })
-                .limit(1)
-                .toList();
+        Stream<String> doubts = peers.values().stream().flatMap(peer -> {
+            Build build = peer.build;
+            return build == null || build.doubt.isEmpty() || !peer.answers()
+                    ? Stream.empty()
+                    : Stream.of("the build of server " + peer.id + build.doubt);
+        });
+        Stream<String> passedOver = groups.values().stream().flatMap(group -> Stream.ofNullable(group.warning()));
+        return Stream.concat(doubts.limit(1), passedOver.limit(1)).toList();
     }
 
     /** The current process of a server that has a replica of a local group. */
     Peer peer(String server) {
         Peer peer = peers.get(server);
         if (peer == null) {
-            peer = peers.computeIfAbsent(server, id -> new Peer(id, null));
+            peer = peers.computeIfAbsent(server, id -> new Peer(id, null, false));
             peer.askUnlessAskedSince(peer.startMs);
         }
-        peer.neededMs = scheduler.nowMs();
+        peer.isVoter = true;
         return peer;
     }
 
     private void onProcess(String server, boolean followsCrash) {
         Peer last = peers.get(server);
-        // A process that crashes before it has answered most likely had the build of the one before.
-        Peer next =
-                new Peer(server, !followsCrash || last == null ? null : last.build != null ? last.build : last.crashed);
+        Peer next = new Peer(server, last, followsCrash);
         peers.put(server, next);
         next.askUnlessAskedSince(next.startMs);
     }
@@ -249,20 +314,37 @@ public final class PeerBuilds {
         }
     }
 
+    /** At most one of two builds leaves work to the other, so no leadership is handed back. */
     private Build compare(long digest, BuildNames other) {
-        Optional<String> lackedHere = own.firstLackedOf(other);
-        Optional<String> lackedThere = other.firstLackedOf(own);
-        boolean isNewer = lackedHere.isPresent();
-        String conflict = "";
-        if (lackedHere.isPresent() && lackedThere.isPresent()) {
-            // A server of 0.13 reports no answers and compares no digests, so it could hand the leadership back.
-            isNewer = !other.answers().isEmpty() && ownDigest < digest;
-            conflict = " lacks \"" + lackedThere.get() + "\", and this server's lacks \"" + lackedHere.get()
-                    + "\", so either may be the older one; " + (isNewer ? "this" : "that") + " one counts as older."
-                    + " Declare a removed field with @Removed, and remove anything else in a deploy of its own";
+        SortedMap<Rank, SortedSet<String>> here = own.lackedOf(other);
+        SortedMap<Rank, SortedSet<String>> there = other.lackedOf(own);
+        Rank first = Stream.of(Rank.values())
+                .filter(rank -> here.containsKey(rank) || there.containsKey(rank))
+                .findFirst()
+                .orElse(Rank.ANSWERS);
+        // Two builds that store different names must not take turns. A server of 0.13 has no answers, and never loses.
+        boolean losesTie = first.isStored() && !other.answers().isEmpty() && ownDigest < digest;
+        boolean yields = here.containsKey(first) && (!there.containsKey(first) || losesTie);
+        // A command or an event changes no known call, so it moves only the groups that meet it.
+        boolean isNewer =
+                yields && (first.isStored() || (here.containsKey(Rank.ANSWERS) && !there.containsKey(Rank.ANSWERS)));
+        Set<String> names = new TreeSet<>();
+        if (yields) {
+            here.values().forEach(names::addAll);
         }
-        boolean takesInputs = isNewer
-                || (lackedThere.isEmpty() && other.lackedSentNamesOf(own).isEmpty());
-        return new Build(digest, isNewer, takesInputs ? own.lackedSentNamesOf(other) : Set.of(), conflict);
+        String doubt = "";
+        if (!here.isEmpty() && !there.isEmpty()) {
+            doubt = " lacks " + firstOf(there) + ", and this server's lacks " + firstOf(here)
+                    + ", so either may be the older one" + (yields ? "; this server yields" : "")
+                    + ". Declare a removed field with @Removed, and remove anything else in a deploy of its own";
+        } else if (yields && first == Rank.ANSWERS) {
+            doubt = " has " + firstOf(here) + ", so this server yields to it. If this server's build has removed that"
+                    + " field, declare it with @Removed";
+        }
+        return new Build(digest, isNewer, names, doubt);
+    }
+
+    private static String firstOf(SortedMap<Rank, SortedSet<String>> names) {
+        return '"' + names.firstEntry().getValue().first() + '"';
     }
 }

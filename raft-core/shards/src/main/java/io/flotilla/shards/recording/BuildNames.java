@@ -3,12 +3,13 @@ package io.flotilla.shards.recording;
 import io.flotilla.shards.format.Wire;
 import java.util.Collection;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
-import java.util.stream.Stream;
 
 /**
  * The kinds, records, fields and constants that a build of entities knows. Each name is a {@link #root}, and then a
@@ -24,6 +25,20 @@ public record BuildNames(Set<String> stored, Set<String> sent, Set<String> remov
 
     private static final String END_OF_ROOT = ":";
 
+    /** The classes of names. The first in which two builds differ decides which one is older. */
+    public enum Rank {
+        /** Within a state or rows that both builds have. */
+        FIELDS,
+        /** The states and rows that only one build has. */
+        ROOTS,
+        SENT,
+        ANSWERS;
+
+        public boolean isStored() {
+            return this == FIELDS || this == ROOTS;
+        }
+    }
+
     /** The start of the names within one state, one collection of rows, one event or answer, or a kind's inputs. */
     public static String root(String text) {
         return text + END_OF_ROOT;
@@ -38,21 +53,22 @@ public record BuildNames(Set<String> stored, Set<String> sent, Set<String> remov
     }
 
     /**
-     * Returns a name of the other build's states, rows or answers that this build lacks. Only the answers to calls that
-     * both know count, so that a build does not become older by retiring a command.
+     * Returns the other build's names that this build lacks, with their ranks. Only the answers to calls that both know
+     * count, so that a build does not become older by retiring a command.
      */
-    public Optional<String> firstLackedOf(BuildNames other) {
-        return Stream.concat(
-                        other.stored.stream(), other.answers.stream().filter(name -> answers.contains(rootOf(name))))
-                .filter(name -> !covers(name))
-                .findFirst();
-    }
-
-    /** Returns the names that the other build sends, and that this build lacks. */
-    public Set<String> lackedSentNamesOf(BuildNames other) {
-        Set<String> names = new TreeSet<>(other.sent);
-        names.removeIf(this::covers);
-        return names;
+    public SortedMap<Rank, SortedSet<String>> lackedOf(BuildNames other) {
+        SortedMap<Rank, SortedSet<String>> lacked = new TreeMap<>();
+        BiConsumer<Rank, String> add = (rank, name) -> {
+            if (!covers(name)) {
+                lacked.computeIfAbsent(rank, any -> new TreeSet<>()).add(name);
+            }
+        };
+        other.stored.forEach(name -> add.accept(stored.contains(rootOf(name)) ? Rank.FIELDS : Rank.ROOTS, name));
+        other.sent.forEach(name -> add.accept(Rank.SENT, name));
+        other.answers.stream()
+                .filter(name -> answers.contains(rootOf(name)))
+                .forEach(name -> add.accept(Rank.ANSWERS, name));
+        return lacked;
     }
 
     public void writeTo(Wire.Writer out) {

@@ -50,6 +50,8 @@ public final class Recorder implements ReadView {
     private Layer writes;
     private @Nullable Thread owner = Thread.currentThread();
     private @Nullable RuntimeException storageFailure;
+    private byte @Nullable [] peekedRow;
+    private byte @Nullable [] peeked;
     private long readBytes;
     private long bytes;
 
@@ -82,10 +84,17 @@ public final class Recorder implements ReadView {
             return writes.get(stored);
         }
         countRead(0);
-        byte[] value = below(stored);
+        byte[] value = Arrays.equals(stored, peekedRow) ? peeked : below(stored);
         add(RecordedReads.Read.ofRow(row, value));
         countRead(value == null ? 0 : value.length);
         return value;
+    }
+
+    /** Reads a row before the handler runs, without making the call depend on it. */
+    public byte @Nullable [] peek(byte[] row) {
+        peekedRow = stored(row);
+        peeked = below(peekedRow);
+        return peeked;
     }
 
     private byte @Nullable [] below(byte[] stored) {
