@@ -32,6 +32,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -296,6 +297,38 @@ class OlderBuildTest extends ShardFaults {
                 .isZero();
         assertThat(leadsAll.subList(bytes == 2_000 ? 0 : 30, 90)).containsOnly(false);
         assertThat(warnings()).anyMatch(line -> line.contains("newer voter h1") && line.contains("link"));
+    }
+
+    @Test
+    void newNamesDoNotKeepAllGroupsOnACongestedCanary() {
+        groups = 6;
+        start(id -> Entities.of(id.equals("h1") ? new Newer() : new Older(), new Page())
+                .get());
+        Shards shards = Shards.of(cluster.client("web"), cluster.scheduler);
+        EntityClient<Page> pages = EntityClient.of(shards, Page.class).withTimeout(Duration.ofSeconds(10));
+        EntityClient<Newer> cards = EntityClient.of(shards, Newer.class);
+        for (int i = 0; i < 30; i++) {
+            cluster.await(cards.call("c" + i, new Newer.Freeze()));
+        }
+        cluster.stage.world().network().setBandwidth(1, 2_500);
+
+        List<CompletableFuture<Void>> writes = new ArrayList<>();
+        List<CompletableFuture<Answer>> uses = new ArrayList<>();
+        for (int i = 0; i < 200 * 60; i++) {
+            writes.add(pages.call(
+                    "p" + i % 100, new Page.Write(String.valueOf(i % 7).repeat(800))));
+            if (i % 100 == 0) {
+                uses.add(cards.call("c" + uses.size() % 30, new Use()));
+            }
+            cluster.stage.runFor(5);
+        }
+        cluster.until(() -> Stream.concat(writes.stream(), uses.stream()).allMatch(CompletableFuture::isDone));
+
+        assertThat(writes.stream()
+                        .filter(CompletableFuture::isCompletedExceptionally)
+                        .count())
+                .isZero();
+        assertThat(uses).allMatch(use -> use.join().newer());
     }
 
     @Test

@@ -175,7 +175,9 @@ public final class OlderBuild {
             // All voters are asked, in case the first one stops.
             PeerBuilds.Peer peer = peers.peer(voter.getValue());
             PeerBuilds.Build build = peer.build();
-            boolean hasName = build != null && !Collections.disjoint(build.names(), names);
+            // A congested leader may lose the group. A call with one of its names then waits until the link has room.
+            boolean hasName =
+                    build != null && !Collections.disjoint(build.names(), names) && (leads || !peer.isCongested());
             boolean isNewer = orNewer && build != null && build.isNewer();
             String obstacle =
                     peer.obstacle(open, voter.getKey() == info.leader().replicaId());
@@ -183,7 +185,7 @@ public final class OlderBuild {
             boolean canLead = peer.canLead(group, open) && !unableUntilMs.containsKey(voter.getValue());
             boolean owesAnswer = leads
                     && (((build == null || isWanted) && peer.owesAnswerSince(termSinceMs, open))
-                            || (isWanted && canLead && !hasName && peer.mayBeCongested()));
+                            || (isWanted && canLead && peer.mayBeCongested()));
             if (found.voter == null && owesAnswer) {
                 found = new Successor(null, Set.of(), true);
             } else if (found.voter == null && build != null && isWanted && canLead) {

@@ -109,6 +109,10 @@ public final class PeerBuilds {
             return lateAnswers > 0;
         }
 
+        boolean isCongested() {
+            return lateAnswers > 1;
+        }
+
         /**
          * Why this process should not get the calls that this build can run; null if it should.
          *
@@ -128,7 +132,7 @@ public final class PeerBuilds {
             } else if (followsSecondCrash && hasJustCrashed()) {
                 return "it has crashed twice, and has been up for less than a minute";
             }
-            return lateAnswers > 1 ? "it answers late, as on a congested link" : null;
+            return isCongested() ? "it answers late, as on a congested link" : null;
         }
 
         /** A server that was killed to get another build has not crashed. */
