@@ -61,6 +61,11 @@ class OlderBuildTest extends ShardFaults {
         record Declared(String city) {}
     }
 
+    @Kind("branch")
+    static final class WithPhone extends Entity<WithPhone.Phone> {
+        record Phone(String city, String phone) {}
+    }
+
     /** Only its command is new. */
     @Kind("card")
     static final class WithCommand extends Entity<Older.State> {
@@ -453,7 +458,22 @@ class OlderBuildTest extends ShardFaults {
                 assertThat(warnings).contains("branch state:.fax", "card state:.frozen", "@Removed");
             }
         }
-        assertThat(answers).containsOnly(isDeclared || answers.get(0));
+        assertThat(answers).as("only one build has the new command").containsOnly(true);
+        assertThat(host("h1").leader(FIRST).term()).isEqualTo(term);
+    }
+
+    @Test
+    void buildsThatOnlyExchangeAStoredFieldAgreeOnOne() {
+        start(id -> id.equals("h3")
+                ? Entities.of(new Older(), new Branch()).get()
+                : Entities.of(new WithRemovedNote(), new WithPhone()).get());
+        long term = host("h1").leader(FIRST).term();
+        boolean isNewer = !leader().equals("h3");
+        cluster.stage.runFor(30_000);
+
+        for (String id : VOTERS) {
+            assertThat(cluster.await(cardsOn(id).query("a", new Get())).newer()).isEqualTo(isNewer);
+        }
         assertThat(host("h1").leader(FIRST).term()).isEqualTo(term);
     }
 

@@ -327,7 +327,10 @@ public final class PeerBuilds {
                 .findFirst()
                 .orElse(Rank.ANSWERS);
         // Two builds that store different names must not take turns. A server of 0.13 has no answers, and never loses.
-        boolean losesTie = first.isStored() && !other.answers().isEmpty() && ownDigest < digest;
+        boolean lacksInput = here.containsKey(Rank.SENT);
+        boolean losesTie = first.isStored()
+                && !other.answers().isEmpty()
+                && (lacksInput == there.containsKey(Rank.SENT) ? ownDigest < digest : lacksInput);
         boolean yields = here.containsKey(first) && (!there.containsKey(first) || losesTie);
         // A command or an event changes no known call, so it moves only the groups that meet it.
         boolean isNewer =
