@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides for one replica which work its build leaves to a newer one. It declines the leadership in favour of a voter
  * that can lead, if that voter's build is newer, or has a name that this replica has met. A voter that keeps crashing,
- * or is slow, counts only for such a name. Without a voter, this build does the work. Thread safe, and no method blocks.
+ * or is slow, counts only for such a name. Without a voter, this build does the work. Thread safe, and no method
+ * blocks.
  */
 public final class OlderBuild {
     private static final Duration TRANSFER = Duration.ofSeconds(3);
