@@ -10,7 +10,6 @@ import io.flotilla.entities.Entities;
 import io.flotilla.entities.Entity;
 import io.flotilla.entities.EntityClient;
 import io.flotilla.entities.Kind;
-import io.flotilla.entities.Query;
 import io.flotilla.entities.View;
 import io.flotilla.json.Removed;
 import io.flotilla.shards.TwoBuilds.Answer;
@@ -20,6 +19,7 @@ import io.flotilla.shards.TwoBuilds.Newer;
 import io.flotilla.shards.TwoBuilds.Older;
 import io.flotilla.shards.TwoBuilds.Use;
 import io.flotilla.shards.TwoBuilds.WithNote;
+import io.flotilla.shards.TwoBuilds.WithRemovedNote;
 import io.flotilla.shards.format.Wire;
 import io.flotilla.shards.recording.BuildNames;
 import io.flotilla.shards.recording.LeaderMachine;
@@ -79,22 +79,6 @@ class OlderBuildTest extends ShardFaults {
 
         Answer on(Get get, View<Older.State> card) {
             return new Answer(true, 0);
-        }
-    }
-
-    @Kind("card")
-    static final class WithRemovedNote extends Entity<Older.State> {
-        @Removed("note")
-        record Summary(boolean newer, long uses) {}
-
-        record Get() implements Query<Summary> {}
-
-        Answer on(Use use, Context<Older.State> card) {
-            return new Answer(true, 0);
-        }
-
-        Summary on(Get get, View<Older.State> card) {
-            return new Summary(true, 0);
         }
     }
 
@@ -339,7 +323,7 @@ class OlderBuildTest extends ShardFaults {
     @Test
     void newLeaderDoesNotWaitForANewerVoterThatLags() {
         mayHang = true;
-        EntityClient<Newer> cards = start(id -> Change.ALL.build(id.equals("h1")));
+        start(id -> Change.ALL.build(id.equals("h1")));
         cluster.await(host("h1").drain(TIMEOUT));
         cluster.around = (group, command, store, update) -> {
             if (group == FIRST) {

@@ -10,6 +10,7 @@ import io.flotilla.entities.Kind;
 import io.flotilla.entities.Query;
 import io.flotilla.entities.Rows;
 import io.flotilla.entities.View;
+import io.flotilla.json.Removed;
 
 /** An older build of one entity, and newer ones. Each of those adds a command, an event, and one {@link Change}. */
 @SuppressWarnings("SameNameButDifferent") // each build has its own version of the state
@@ -144,6 +145,22 @@ final class TwoBuilds {
 
         WithAnswer.Detail on(Get get, View<Older.State> card) {
             return new WithAnswer.Detail(false, card.state().uses, "old");
+        }
+    }
+
+    @Kind("card")
+    static final class WithRemovedNote extends Entity<Older.State> {
+        @Removed("note")
+        record Summary(boolean newer, long uses) {}
+
+        record Get() implements Query<Summary> {}
+
+        Answer on(Use use, Context<Older.State> card) {
+            return new Answer(true, 0);
+        }
+
+        Summary on(Get get, View<Older.State> card) {
+            return new Summary(true, 0);
         }
     }
 
