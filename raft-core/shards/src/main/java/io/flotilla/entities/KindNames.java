@@ -6,6 +6,7 @@ import io.flotilla.shards.recording.BuildNames;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -23,7 +24,7 @@ final class KindNames {
             String kind,
             Class<?> stateType,
             Collection<Rows<?>> collections,
-            Collection<Class<?>> inputTypes,
+            Collection<Handler> handlers,
             Collection<Class<?>> eventTypes) {
         this.kind = kind;
         Set<String> removed = new TreeSet<>();
@@ -35,11 +36,21 @@ final class KindNames {
         for (Rows<?> each : collections) {
             rows.put(each.name, NameTree.of(BuildNames.root(kind + " rows " + each.name), each.type, ofStored));
         }
-        inputs = NameTree.ofChoice(BuildNames.root(kind + " input"), inputTypes, ofSent);
+        inputs = NameTree.ofChoice(
+                BuildNames.root(kind + " input"),
+                handlers.stream().<Class<?>>map(Handler::input).toList(),
+                ofSent);
         for (Class<?> each : eventTypes) {
             events.put(EntityJson.nameOf(each), NameTree.of(pathOfEvent(EntityJson.nameOf(each)), each, ofSent));
         }
-        all = new BuildNames(stored, sent, removed);
+        Set<String> answers = new TreeSet<>();
+        for (Handler each : handlers) {
+            NameTree.of(
+                    BuildNames.root(kind + " answer " + EntityJson.nameOf(each.input())),
+                    Objects.requireNonNullElse(each.answerType(), Void.class),
+                    new NameTree.Names(answers, removed));
+        }
+        all = new BuildNames(stored, sent, removed, answers);
     }
 
     Set<String> unknownInRow(Rows<?> collection, byte[] json) {

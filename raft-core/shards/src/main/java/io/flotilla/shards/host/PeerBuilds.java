@@ -7,19 +7,24 @@ import io.flotilla.shards.ShardScheduler;
 import io.flotilla.shards.format.RowKeys;
 import io.flotilla.shards.format.Wire;
 import io.flotilla.shards.recording.BuildNames;
+import io.flotilla.shards.recording.BuildNames.Rank;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Supplier;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Learns what the builds of other servers know, and which groups they can lead now. It asks a server only while this
- * one meets unknown names, and gets the names of each build once. Thread safe, and no method blocks.
+ * Learns how the builds of other servers compare with this one. It asks each process once, and then polls only those to
+ * which this build may yield, for the groups that they can lead. Thread safe, and no method blocks.
  */
 public final class PeerBuilds {
     /**
@@ -30,89 +35,217 @@ public final class PeerBuilds {
 
     private static final int FORMAT = 1;
     private static final long POLL_MS = 250;
-    /** Spares an id with a field that no build knows a wait at each of its calls. */
-    private static final long KEEP_ASKING_MS = 60_000;
+    /**
+     * After a second crash within this time, a server counts only once it has been up for as long. It would otherwise
+     * take all leaderships down with it each time.
+     */
+    private static final long AFTER_CRASH_MS = 60_000;
+    /** A thin link looks fast again soon after its server has lost its groups, and each new attempt delays calls. */
+    private static final long AFTER_OVERLOAD_MS = 600_000;
 
     private static final Duration ASK = Duration.ofMillis(1_500);
+    /** A server that is polled, and has been silent for this long, is down. */
+    private static final Duration DOWN = Duration.ofSeconds(1);
+    /** After this silence, a server is no longer polled. */
+    private static final Duration GONE = Duration.ofSeconds(10);
 
     /**
-     * A server's last answer. One that has failed has no groups.
+     * Another build, compared with this one.
      *
-     * @param names those for which this build leaves its work to that server's
+     * @param isNewer whether this build leaves all calls to it
+     * @param names those for which this build leaves a call to it
+     * @param doubt says why the order of the builds may be wrong; otherwise empty
      */
-    record Answer(long askedMs, long digest, Set<String> names, Set<Long> groups, boolean failed) {}
+    record Build(long digest, boolean isNewer, Set<String> names, String doubt) {}
 
-    private final class Peer {
-        final String id;
-        volatile Answer answer = new Answer(Long.MIN_VALUE, 0, Set.of(), Set.of(), true);
-        volatile long neededMs;
-        /** When the current series of questions began. Guarded by this, as is {@link #polling}. */
-        long sinceMs;
+    /** The groups that a server could lead when it was asked; none if it has not answered. */
+    private record Answer(long askedMs, Set<Long> groups, boolean failed) {
+        static final Answer NONE = new Answer(Long.MIN_VALUE, Set.of(), true);
+    }
 
-        boolean polling;
+    /** One process of another server. */
+    final class Peer {
+        private final String id;
+        private final long startMs = scheduler.nowMs();
+        /** The build of the server's previous process, if that has crashed. */
+        private final @Nullable Build crashed;
+        /** Whether the previous process had itself just crashed. */
+        private final boolean followsSecondCrash;
 
-        Peer(String id) {
+        private volatile @Nullable Build build;
+        private volatile Answer answer = Answer.NONE;
+        /** Whether a local group has needed it. Any other peer is forgotten when it fails to answer. */
+        private volatile boolean isVoter;
+        /** The late answers in a row, up to two. */
+        private volatile int lateAnswers;
+
+        private volatile long overloadedUntilMs = Long.MIN_VALUE;
+        /** When the latest question was due. Guarded by this. */
+        private long askedMs = Long.MIN_VALUE;
+
+        private Peer(String id, @Nullable Peer last, boolean followsCrash) {
             this.id = id;
+            this.isVoter = last != null && last.isVoter;
+            this.crashed = last != null && followsCrash ? last.likelyBuild() : null;
+            this.followsSecondCrash = last != null && last.hasJustCrashed();
         }
 
-        synchronized @Nullable Answer answerSince(long ms) {
-            neededMs = scheduler.nowMs();
-            if (!polling) {
-                polling = true;
-                sinceMs = neededMs;
-                scheduler.schedule(0, this::ask);
+        /** Null until the process has answered. */
+        @Nullable
+        Build build() {
+            return build;
+        }
+
+        boolean canLead(long group, NodeHost open) {
+            return answer.groups.contains(group) && !isDown(open);
+        }
+
+        boolean answers() {
+            return !answer.failed;
+        }
+
+        /** One late answer can be a pause of either process, so the next one decides. */
+        boolean mayBeCongested() {
+            return lateAnswers > 0;
+        }
+
+        boolean isCongested() {
+            return lateAnswers > 1;
+        }
+
+        /**
+         * Why this process should not get the calls that this build can run; null if it should.
+         *
+         * @param leads whether it leads the group already. Only a lasting cause takes a group from it
+         */
+        @Nullable
+        String obstacle(NodeHost open, boolean leads) {
+            if (open.hooks().leadership().isSlow(id)) {
+                if (leads) {
+                    overloadedUntilMs = scheduler.nowMs() + AFTER_OVERLOAD_MS;
+                }
+                return "its disk or its link is slow";
+            } else if (leads) {
+                return null;
+            } else if (scheduler.nowMs() < overloadedUntilMs) {
+                return "its disk or its link has been slow while it led, less than ten minutes ago";
+            } else if (followsSecondCrash && hasJustCrashed()) {
+                return "it has crashed twice, and has been up for less than a minute";
             }
-            return answer.askedMs >= Math.max(ms, sinceMs) ? answer : null;
+            return isCongested() ? "it answers late, as on a congested link" : null;
         }
 
-        private synchronized boolean continues() {
-            polling = !closed && scheduler.nowMs() - neededMs < KEEP_ASKING_MS;
-            return polling;
+        /** A server that was killed to get another build has not crashed. */
+        private boolean hasJustCrashed() {
+            return crashed != null && crashed.equals(likelyBuild()) && scheduler.nowMs() - startMs < AFTER_CRASH_MS;
         }
 
-        private void ask() {
-            NodeHost open = host.get();
-            if (open == null || !continues()) {
+        /** A process that has not answered most likely has the build of the one before. */
+        private @Nullable Build likelyBuild() {
+            return build != null ? build : crashed;
+        }
+
+        /** Whether a question from this time or later is still to be answered. Asks one if there is none. */
+        boolean owesAnswerSince(long ms, NodeHost open) {
+            if (answer.askedMs >= ms || isDown(open)) {
+                return false;
+            }
+            askUnlessAskedSince(ms);
+            return true;
+        }
+
+        private boolean isDown(NodeHost open) {
+            return open.hooks().leadership().isSilent(id, DOWN);
+        }
+
+        private synchronized void askUnlessAskedSince(long ms) {
+            if (askedMs < ms) {
+                long nowMs = scheduler.nowMs();
+                askedMs = nowMs;
+                scheduler.schedule(0, () -> ask(nowMs));
+            }
+        }
+
+        private void ask(long dueMs) {
+            NodeHost open = host;
+            if (open == null || closed || !equals(peers.get(id))) {
                 return;
             }
-            long askedMs = scheduler.nowMs();
-            Answer last = answer;
+            Build known = build;
+            long digest = known == null ? ownDigest : known.digest;
             var unused = open.calls()
-                    .call(
-                            id,
-                            SERVICE,
-                            new Wire.Writer(FORMAT).number(last.digest).toBytes(),
-                            ASK)
-                    .thenApply(bytes -> decode(askedMs, last, bytes))
-                    .whenComplete((next, failure) -> {
-                        answer = failure == null ? next : new Answer(askedMs, last.digest, last.names, Set.of(), true);
-                        scheduler.schedule(0, PeerBuilds.this::notifyWatchers);
-                        scheduler.schedule(POLL_MS, this::ask);
-                    });
+                    .call(id, SERVICE, new Wire.Writer(FORMAT).number(digest).toBytes(), ASK)
+                    .thenApply(bytes -> decode(dueMs, digest, bytes))
+                    .whenComplete(
+                            (next, failure) -> onAnswer(failure == null ? next : new Answer(dueMs, Set.of(), true)));
+        }
+
+        private Answer decode(long dueMs, long sentDigest, byte[] bytes) {
+            Wire.Reader in = new Wire.Reader(bytes);
+            in.unsignedByte();
+            Set<Long> groups = Set.copyOf(in.numbers());
+            long digest = in.number();
+            if (digest == ownDigest) {
+                build = new Build(digest, false, Set.of(), "");
+            } else if (digest != sentDigest) {
+                build = compare(digest, BuildNames.read(in));
+            }
+            return new Answer(dueMs, groups, false);
+        }
+
+        private synchronized void onAnswer(Answer next) {
+            if (next.askedMs < answer.askedMs) {
+                return;
+            }
+            boolean hasChanged = next.failed != answer.failed || !next.groups.equals(answer.groups);
+            NodeHost open = Objects.requireNonNull(host);
+            Duration took = Duration.ofMillis(scheduler.nowMs() - next.askedMs);
+            lateAnswers = open.hooks().leadership().isLate(took) ? Math.min(2, lateAnswers + 1) : 0;
+            answer = next;
+            reviewSoon(hasChanged);
+            Build known = build;
+            if (next.failed && !isVoter && scheduler.nowMs() - startMs >= GONE.toMillis()) {
+                peers.remove(id, this);
+            } else if (known == null || !known.names.isEmpty() || !known.doubt.isEmpty()) {
+                scheduler.schedule(POLL_MS, () -> askAgain(open, next));
+            }
+        }
+
+        /** A server that is down gets no question until something arrives from it. */
+        private void askAgain(NodeHost open, Answer last) {
+            if (!last.failed || !open.hooks().leadership().isSilent(id, GONE)) {
+                askUnlessAskedSince(last.askedMs + 1);
+            } else if (!closed && equals(peers.get(id))) {
+                scheduler.schedule(DOWN.toMillis(), () -> askAgain(open, last));
+            }
         }
     }
 
     private final BuildNames own;
     private final long ownDigest;
     private final ShardScheduler scheduler;
-    private final Supplier<@Nullable NodeHost> host;
-    private final Map<String, Peer> peers = new ConcurrentHashMap<>();
-    /** Guarded by itself. */
-    private final Set<OlderBuild> watchers = new LinkedHashSet<>();
+    private final Map<String, Peer> peers = new ConcurrentSkipListMap<>();
+    private final Map<Long, OlderBuild> groups = new ConcurrentSkipListMap<>();
+    private final AtomicBoolean isReviewDue = new AtomicBoolean();
 
+    private volatile @Nullable NodeHost host;
+    private volatile String ownId = "";
     private volatile boolean closed;
 
-    /** @param host gives null until the host is open */
-    public PeerBuilds(BuildNames own, ShardScheduler scheduler, Supplier<@Nullable NodeHost> host) {
+    public PeerBuilds(BuildNames own, ShardScheduler scheduler) {
         this.own = own;
         this.scheduler = scheduler;
-        this.host = host;
         Wire.Writer names = new Wire.Writer(FORMAT);
         own.writeTo(names);
         this.ownDigest = ByteBuffer.wrap(RowKeys.sha256(names.toBytes())).getLong();
     }
 
     public void serve(NodeHost open) {
+        ownId = open.info().hostId();
+        host = open;
+        if (!own.equals(BuildNames.NONE)) {
+            open.hooks().leadership().watchProcesses(this::onProcess);
+        }
         open.calls().register(SERVICE, request -> {
             Wire.Reader in = new Wire.Reader(request);
             in.unsignedByte();
@@ -130,33 +263,95 @@ public final class PeerBuilds {
         closed = true;
     }
 
-    /** The answer to a question from this time or later; null if it is still on its way. */
-    @Nullable
-    Answer answerOf(String server, long sinceMs) {
-        return peers.computeIfAbsent(server, Peer::new).answerSince(sinceMs);
+    /** The decisions for the local replica of a group. */
+    public OlderBuild of(long group) {
+        return groups.computeIfAbsent(group, any -> new OlderBuild(group, this, scheduler, () -> host));
     }
 
-    /** Sets whether a replica reviews its decision after each answer. */
-    void watch(OlderBuild replica, boolean watches) {
-        synchronized (watchers) {
-            var unused = watches ? watchers.add(replica) : watchers.remove(replica);
+    /** For tests: the time of the last question that a server has answered or missed. */
+    public long lastAskedMs(String server) {
+        return peer(server).answer.askedMs;
+    }
+
+    boolean isOwn(String server) {
+        return ownId.equals(server);
+    }
+
+    /** Names a running server whose build may be older or newer, and a newer voter that is passed over. */
+    public List<String> warnings() {
+        Stream<String> doubts = peers.values().stream().flatMap(peer -> {
+            Build build = peer.build;
+            return build == null || build.doubt.isEmpty() || !peer.answers()
+                    ? Stream.empty()
+                    : Stream.of("the build of server " + peer.id + build.doubt);
+        });
+        Stream<String> passedOver = groups.values().stream().flatMap(group -> Stream.ofNullable(group.warning()));
+        return Stream.concat(doubts.limit(1), passedOver.limit(1)).toList();
+    }
+
+    /** The current process of a server that has a replica of a local group. */
+    Peer peer(String server) {
+        Peer peer = peers.get(server);
+        if (peer == null) {
+            peer = peers.computeIfAbsent(server, id -> new Peer(id, null, false));
+            peer.askUnlessAskedSince(peer.startMs);
+        }
+        peer.isVoter = true;
+        return peer;
+    }
+
+    private void onProcess(String server, boolean followsCrash) {
+        Peer last = peers.get(server);
+        Peer next = new Peer(server, last, followsCrash);
+        peers.put(server, next);
+        next.askUnlessAskedSince(next.startMs);
+    }
+
+    /** Answers without news are gathered, because a review takes time for each group. */
+    private void reviewSoon(boolean isUrgent) {
+        if (!isReviewDue.getAndSet(true) || isUrgent) {
+            scheduler.schedule(isUrgent ? 0 : POLL_MS, () -> {
+                if (isReviewDue.getAndSet(false)) {
+                    groups.values().forEach(OlderBuild::review);
+                }
+            });
         }
     }
 
-    private void notifyWatchers() {
-        List<OlderBuild> all;
-        synchronized (watchers) {
-            all = List.copyOf(watchers);
+    /** At most one of two builds leaves work to the other, so no leadership is handed back. */
+    private Build compare(long digest, BuildNames other) {
+        SortedMap<Rank, SortedSet<String>> here = own.lackedOf(other);
+        SortedMap<Rank, SortedSet<String>> there = other.lackedOf(own);
+        Rank first = Stream.of(Rank.values())
+                .filter(rank -> here.containsKey(rank) || there.containsKey(rank))
+                .findFirst()
+                .orElse(Rank.ANSWERS);
+        // Two builds that store different names must not take turns. A server of 0.13 has no answers, and never loses.
+        boolean lacksInput = here.containsKey(Rank.SENT);
+        boolean losesTie = first.isStored()
+                && !other.answers().isEmpty()
+                && (lacksInput == there.containsKey(Rank.SENT) ? ownDigest < digest : lacksInput);
+        boolean yields = here.containsKey(first) && (!there.containsKey(first) || losesTie);
+        // A command or an event changes no known call, so it moves only the groups that meet it.
+        boolean isNewer =
+                yields && (first.isStored() || (here.containsKey(Rank.ANSWERS) && !there.containsKey(Rank.ANSWERS)));
+        Set<String> names = new TreeSet<>();
+        if (yields) {
+            here.values().forEach(names::addAll);
         }
-        all.forEach(OlderBuild::review);
+        String doubt = "";
+        if (!here.isEmpty() && !there.isEmpty()) {
+            doubt = " lacks " + firstOf(there) + ", and this server's lacks " + firstOf(here)
+                    + ", so either may be the older one" + (yields ? "; this server yields" : "")
+                    + ". Declare a removed field with @Removed, and remove anything else in a deploy of its own";
+        } else if (yields && first == Rank.ANSWERS) {
+            doubt = " has " + firstOf(here) + ", so this server yields to it. If this server's build has removed that"
+                    + " field, declare it with @Removed";
+        }
+        return new Build(digest, isNewer, names, doubt);
     }
 
-    private Answer decode(long askedMs, Answer last, byte[] bytes) {
-        Wire.Reader in = new Wire.Reader(bytes);
-        in.unsignedByte();
-        Set<Long> groups = Set.copyOf(in.numbers());
-        long digest = in.number();
-        return new Answer(
-                askedMs, digest, digest == last.digest ? last.names : own.leftTo(BuildNames.read(in)), groups, false);
+    private static String firstOf(SortedMap<Rank, SortedSet<String>> names) {
+        return '"' + names.firstEntry().getValue().first() + '"';
     }
 }

@@ -4,8 +4,11 @@ import io.flotilla.shards.format.Wire;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
@@ -15,54 +18,75 @@ import java.util.function.Function;
  * @param stored those of states and rows
  * @param sent the kinds, and those of commands, queries, messages and events
  * @param removed the fields whose removal the build declares
+ * @param answers those of the answers to commands and queries; empty for a server of 0.13
  */
-public record BuildNames(Set<String> stored, Set<String> sent, Set<String> removed) {
-    public static final BuildNames NONE = new BuildNames(Set.of(), Set.of(), Set.of());
+public record BuildNames(Set<String> stored, Set<String> sent, Set<String> removed, Set<String> answers) {
+    public static final BuildNames NONE = new BuildNames(Set.of(), Set.of(), Set.of(), Set.of());
 
     private static final String END_OF_ROOT = ":";
 
-    /** The start of the names within one state, one collection of rows, one event, or the inputs of one kind. */
+    /** The classes of names. The first in which two builds differ decides which one is older. */
+    public enum Rank {
+        /** Within a state or rows that both builds have. */
+        FIELDS,
+        /** The states and rows that only one build has. */
+        ROOTS,
+        SENT,
+        ANSWERS;
+
+        public boolean isStored() {
+            return this == FIELDS || this == ROOTS;
+        }
+    }
+
+    /** The start of the names within one state, one collection of rows, one event or answer, or a kind's inputs. */
     public static String root(String text) {
         return text + END_OF_ROOT;
     }
 
     public static BuildNames union(Collection<BuildNames> parts) {
         return new BuildNames(
-                union(parts, BuildNames::stored), union(parts, BuildNames::sent), union(parts, BuildNames::removed));
+                union(parts, BuildNames::stored),
+                union(parts, BuildNames::sent),
+                union(parts, BuildNames::removed),
+                union(parts, BuildNames::answers));
     }
 
     /**
-     * Returns the names for which this build leaves its work to the other. The other must have the name, and lack no
-     * field of a state or row that both have. For a name that is only sent, it must lack nothing at all. So of two
-     * builds, at most one ever leaves work to the other, and a newer field counts for more than a retired command.
+     * Returns the other build's names that this build lacks, with their ranks. Only the answers to calls that both know
+     * count, so that a build does not become older by retiring a command.
      */
-    public Set<String> leftTo(BuildNames other) {
-        Set<String> names = new TreeSet<>();
-        if (stored.stream().allMatch(name -> other.covers(name) || !other.stored.contains(rootOf(name)))) {
-            names.addAll(other.stored);
-        }
-        if (stored.stream().allMatch(other::covers) && sent.stream().allMatch(other::covers)) {
-            names.addAll(other.sent);
-        }
-        names.removeIf(this::covers);
-        return names;
+    public SortedMap<Rank, SortedSet<String>> lackedOf(BuildNames other) {
+        SortedMap<Rank, SortedSet<String>> lacked = new TreeMap<>();
+        BiConsumer<Rank, String> add = (rank, name) -> {
+            if (!covers(name)) {
+                lacked.computeIfAbsent(rank, any -> new TreeSet<>()).add(name);
+            }
+        };
+        other.stored.forEach(name -> add.accept(stored.contains(rootOf(name)) ? Rank.FIELDS : Rank.ROOTS, name));
+        other.sent.forEach(name -> add.accept(Rank.SENT, name));
+        other.answers.stream()
+                .filter(name -> answers.contains(rootOf(name)))
+                .forEach(name -> add.accept(Rank.ANSWERS, name));
+        return lacked;
     }
 
     public void writeTo(Wire.Writer out) {
-        for (Set<String> names : List.of(stored, sent, removed)) {
+        for (Set<String> names : List.of(stored, sent, removed, answers)) {
             out.number(names.size());
             names.forEach(out::text);
         }
     }
 
     public static BuildNames read(Wire.Reader in) {
-        return new BuildNames(readNames(in), readNames(in), readNames(in));
+        return new BuildNames(readNames(in), readNames(in), readNames(in), in.hasMore() ? readNames(in) : Set.of());
     }
 
     /** A removed field takes all names within it along. */
     private boolean covers(String name) {
         return stored.contains(name)
                 || sent.contains(name)
+                || answers.contains(name)
                 || removed.stream()
                         .anyMatch(field -> name.startsWith(field)
                                 && (name.length() == field.length()
