@@ -32,6 +32,9 @@ class JavaLauncherTest {
         assertThat(launch("-Xlog:class+load", MAIN)).contains(FROM_CACHE);
         assertThat(launch("-Xshare:auto", MAIN)).isEqualTo("first");
 
+        Files.writeString(directory.resolve("options"), "-Xshare:auto");
+        assertThat(launch("@options", MAIN)).isEqualTo("first");
+
         buildJar("other");
         assertThat(launch(MAIN, "--version")).isEqualTo("other");
 

@@ -1,8 +1,12 @@
 package io.flotilla.rocksdb;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
 import org.rocksdb.RocksDB;
+import org.rocksdb.util.Environment;
 
 /** Loads RocksDB's native library, and checks its version and its class loader. */
 final class NativeLibrary {
@@ -45,15 +49,25 @@ final class NativeLibrary {
     }
 
     private static void loadOnce() {
-        if (RocksDB.rocksdbVersion() == null) {
-            String base = System.getenv().getOrDefault("ROCKSDB_SHAREDLIB_DIR", System.getProperty("java.io.tmpdir"));
+        if (RocksDB.rocksdbVersion() == null && !isOnLibraryPath()) {
+            String chosen = System.getenv().getOrDefault("ROCKSDB_SHAREDLIB_DIR", "");
+            String base = chosen.isEmpty() ? System.getProperty("java.io.tmpdir") : chosen;
             try {
                 UnpackedLibrary.load(Path.of(base).toAbsolutePath());
             } catch (IOException | UnsupportedOperationException | UnsatisfiedLinkError e) {
-                // RocksDB tries java.library.path and a copy of its own below, and reports why they fail.
+                // RocksDB tries a copy of its own below, and reports why that fails.
             }
         }
         RocksDB.loadLibrary();
+    }
+
+    /** Whether the operator has installed a build of the library, which RocksDB prefers to that in its jar. */
+    private static boolean isOnLibraryPath() {
+        List<String> names =
+                List.of(Environment.getSharedLibraryName("rocksdb"), Environment.getJniLibraryName("rocksdb"));
+        return Stream.of(System.getProperty("java.library.path", "").split(File.pathSeparator, -1))
+                .anyMatch(directory ->
+                        names.stream().anyMatch(name -> new File(directory, System.mapLibraryName(name)).isFile()));
     }
 
     static void requireVersion(int major, int minor) {

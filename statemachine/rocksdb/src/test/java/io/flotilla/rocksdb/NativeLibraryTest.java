@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.util.Environment;
 
 class NativeLibraryTest {
     /** Opens a database, and ends as a killed process does: without shutdown hooks. */
@@ -62,6 +63,14 @@ class NativeLibraryTest {
         assertThat(onlyCopyIn(temporary)).isEqualTo(copy);
     }
 
+    @Test
+    void libraryOnTheLibraryPathComesFirst(@TempDir Path temporary, @TempDir Path states) throws Exception {
+        runChild(temporary, states);
+        Path own = Files.move(onlyCopyIn(temporary), states.resolve(Environment.getJniLibraryFileName("rocksdb")));
+
+        assertThat(runChild(temporary, states)).contains("Loaded library " + own);
+    }
+
     private static Path onlyCopyIn(Path directory) throws IOException {
         try (Stream<Path> paths = Files.walk(directory)) {
             List<Path> all = paths.toList();
@@ -77,6 +86,7 @@ class NativeLibraryTest {
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:TieredStopAtLevel=1",
                         "-Xlog:library",
+                        "-Djava.library.path=" + states,
                         "-Djava.io.tmpdir=" + temporary,
                         "-cp",
                         System.getProperty("java.class.path"),
