@@ -198,6 +198,70 @@ class OlderBuildTest extends ShardFaults {
     }
 
     @Test
+    void newerVoterThatKeepsFallingSilentCountsAfterAMinute() {
+        EntityClient<Newer> cards = start(id -> Change.ALL.build(id.equals("h1")));
+        List<Long> terms = new ArrayList<>();
+        for (int i = 0; i < 8; i++) {
+            cluster.stage.partition(List.of("h1"), List.of("h2", "h3", "h4"));
+            cluster.stage.runFor(3_000);
+            cluster.stage.heal();
+            cluster.stage.runFor(7_000);
+            terms.add(host("h2").leader(FIRST).term());
+        }
+        assertThat(terms.subList(2, terms.size())).containsOnly(terms.getLast());
+        assertThat(warnings()).singleElement().asString().contains("newer voter h1", "silent twice");
+
+        cluster.stage.runFor(60_000);
+        assertThat(cluster.await(cards.call("a", new Use())).newer()).isTrue();
+    }
+
+    @Test
+    void newerVoterLeadsAgainSoonAfterOneSlowPeriod() {
+        EntityClient<Newer> cards = start(id -> id.equals("h1")
+                ? Entities.of(new WithCommand(), new Page()).get()
+                : Entities.of(new Older()).get());
+        List<Boolean> answers = new ArrayList<>();
+        for (int delayMs : new int[] {200, 0, 0, 0}) {
+            delayFirstServer(delayMs);
+            for (int i = 0; i < 20; i++) {
+                answers.add(cluster.await(cards.call("a", new Use())).newer());
+                cluster.stage.runFor(500);
+            }
+        }
+
+        assertThat(answers).as("it was passed over").contains(false).endsWith(true);
+    }
+
+    @Test
+    void distantNewerVoterStillGetsTheIdsWithItsFields() {
+        EntityClient<Newer> cards = start(id -> Change.ALL.build(id.equals("h1")));
+        cluster.await(cards.call("a", new Newer.Freeze()));
+        delayFirstServer(200);
+
+        for (int i = 0; i < 40; i++) {
+            assertThat(cluster.await(cards.call("a", new Use())).newer()).isTrue();
+            cluster.stage.runFor(500);
+        }
+    }
+
+    private void delayFirstServer(int delayMs) {
+        for (String other : List.of("h2", "h3")) {
+            cluster.stage.setDelay("h1", other, delayMs);
+            cluster.stage.setDelay(other, "h1", delayMs);
+        }
+    }
+
+    @Test
+    void newKindCountsForMoreThanAnUndeclaredRemoval() {
+        EntityClient<Newer> cards = start(id -> id.equals("h1")
+                ? Entities.of(new WithCommand(), new WithoutFax(), new Page()).get()
+                : Entities.of(new Older(), new Branch()).get());
+
+        assertThat(cluster.await(cards.call("a", new Use())).newer()).isTrue();
+        assertThat(leader()).isEqualTo("h1");
+    }
+
+    @Test
     void newerVoterThatKeepsCrashingStillGetsTheIdsWithItsFields() {
         EntityClient<Newer> cards = start(id -> Change.STATE.build(id.equals("h1")));
         cluster.await(cards.call("frozen", new Newer.Freeze()));
@@ -284,8 +348,10 @@ class OlderBuildTest extends ShardFaults {
                         .filter(CompletableFuture::isCompletedExceptionally)
                         .count())
                 .isZero();
-        assertThat(leadsAll.subList(bytes == 2_000 ? 0 : 30, 90)).containsOnly(false);
-        assertThat(warnings()).anyMatch(line -> line.contains("newer voter h1") && line.contains("link"));
+        assertThat(leadsAll.subList(bytes == 2_000 ? 0 : 60, 90))
+                .as("after its second attempt")
+                .containsOnly(false);
+        assertThat(warnings()).anyMatch(line -> line.matches(".*newer voter h1: .*(link|too slow).*"));
     }
 
     @Test

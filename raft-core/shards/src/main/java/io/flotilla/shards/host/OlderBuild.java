@@ -55,6 +55,9 @@ public final class OlderBuild {
 
     private boolean transferring;
 
+    /** The voter to which this replica has last handed the leadership; null once it has led again. */
+    private @Nullable String handedTo;
+
     /** @param voter null if none is known to be wanted and to be able to lead */
     private record Successor(@Nullable String voter, Set<String> names, boolean awaitsAnswer) {}
 
@@ -128,15 +131,32 @@ public final class OlderBuild {
         }
         declines = voter != null;
         open.hooks().leadership().setOutdated(group, declines);
+        boolean leads = info.replicaRole() == ReplicaRole.LEADER;
         if (voter == null) {
             met.clear();
-        } else if (info.replicaRole() == ReplicaRole.LEADER && !transferring) {
-            transferring = true;
-            var unused = open.groups()
-                    .transferLeadership(group, voter, TRANSFER)
-                    .whenComplete((done, failure) ->
-                            onTransferEnded(voter, info.leader().term(), failure != null));
         }
+        if (transferring) {
+            return;
+        }
+        if (leads) {
+            handedTo = voter;
+        }
+        if (leads && voter != null) {
+            transfer(open, voter, info);
+        } else if (voter == null
+                && handedTo != null
+                && handedTo.equals(info.leader().hostId())
+                && peers.peer(handedTo).isCongested()) {
+            transfer(open, open.info().hostId(), info); // the newer voter cannot carry the groups that it got
+        }
+    }
+
+    private void transfer(NodeHost open, String voter, GroupInfo info) {
+        transferring = true;
+        var unused = open.groups()
+                .transferLeadership(group, voter, TRANSFER)
+                .whenComplete(
+                        (done, failure) -> onTransferEnded(voter, info.leader().term(), failure != null));
     }
 
     /** One failure says little against the target, because another transfer may have come first. */
@@ -177,8 +197,9 @@ public final class OlderBuild {
             PeerBuilds.Peer peer = peers.peer(voter.getValue());
             PeerBuilds.Build build = peer.build();
             // A congested leader may lose the group. A call with one of its names then waits until the link has room.
-            boolean hasName =
-                    build != null && !Collections.disjoint(build.names(), names) && (leads || !peer.isCongested());
+            boolean hasName = build != null
+                    && !Collections.disjoint(build.names(), names)
+                    && (leads || !(peer.isCongested() && peer.mayRecover()));
             boolean isNewer = orNewer && build != null && build.isNewer();
             String obstacle =
                     peer.obstacle(open, voter.getKey() == info.leader().replicaId());
@@ -186,7 +207,7 @@ public final class OlderBuild {
             boolean canLead = peer.canLead(group, open) && !unableUntilMs.containsKey(voter.getValue());
             boolean owesAnswer = leads
                     && (((build == null || isWanted) && peer.owesAnswerSince(termSinceMs, open))
-                            || (isWanted && canLead && peer.mayBeCongested()));
+                            || (isWanted && canLead && peer.mayRecover()));
             if (found.voter == null && owesAnswer) {
                 found = new Successor(null, Set.of(), true);
             } else if (found.voter == null && build != null && isWanted && canLead) {

@@ -36,13 +36,20 @@ public final class PeerBuilds {
     private static final int FORMAT = 1;
     private static final long POLL_MS = 250;
     /**
-     * After a second crash within this time, a server counts only once it has been up for as long. It would otherwise
-     * take all leaderships down with it each time.
+     * After a second crash or silence within this time, a server counts only once it has been up for as long. It would
+     * otherwise take all leaderships down with it each time.
      */
     private static final long AFTER_CRASH_MS = 60_000;
-    /** A thin link looks fast again soon after its server has lost its groups, and each new attempt delays calls. */
-    private static final long AFTER_OVERLOAD_MS = 600_000;
 
+    /** The wait after an overload grows each time, because a thin link looks fast again without its groups. */
+    private static final long FIRST_OVERLOAD_WAIT_MS = 15_000;
+
+    private static final long MAX_OVERLOAD_WAIT_MS = 600_000;
+
+    /** A link that stays late for longer is distant, or too thin even for a follower, so waiting does not help. */
+    private static final long RECOVERY_MS = 4_000;
+
+    private static final long LONG_AGO_MS = Long.MIN_VALUE / 2;
     private static final Duration ASK = Duration.ofMillis(1_500);
     /** A server that is polled, and has been silent for this long, is down. */
     private static final Duration DOWN = Duration.ofSeconds(1);
@@ -58,7 +65,7 @@ public final class PeerBuilds {
      */
     record Build(long digest, boolean isNewer, Set<String> names, String doubt) {}
 
-    /** The groups that a server could lead when it was asked; none if it has not answered. */
+    /** The groups that a server could lead at its last answer; none if it is down. */
     private record Answer(long askedMs, Set<Long> groups, boolean failed) {
         static final Answer NONE = new Answer(Long.MIN_VALUE, Set.of(), true);
     }
@@ -79,9 +86,18 @@ public final class PeerBuilds {
         /** The late answers in a row, up to two. */
         private volatile int lateAnswers;
 
-        private volatile long overloadedUntilMs = Long.MIN_VALUE;
+        private volatile long lateSinceMs;
+
+        private volatile long overloadedUntilMs = LONG_AGO_MS;
+        private volatile long overloadWaitMs;
+        private volatile long silenceEndedMs = LONG_AGO_MS;
+        private volatile long unstableUntilMs = LONG_AGO_MS;
+
         /** When the latest question was due. Guarded by this. */
         private long askedMs = Long.MIN_VALUE;
+
+        /** Guarded by this. */
+        private boolean hasAnswered;
 
         private Peer(String id, @Nullable Peer last, boolean followsCrash) {
             this.id = id;
@@ -104,9 +120,9 @@ public final class PeerBuilds {
             return !answer.failed;
         }
 
-        /** One late answer can be a pause of either process, so the next one decides. */
-        boolean mayBeCongested() {
-            return lateAnswers > 0;
+        /** Whether it has just begun to answer late. That can be a pause of either process, or end with less load. */
+        boolean mayRecover() {
+            return lateAnswers > 0 && scheduler.nowMs() - lateSinceMs < RECOVERY_MS;
         }
 
         boolean isCongested() {
@@ -120,19 +136,33 @@ public final class PeerBuilds {
          */
         @Nullable
         String obstacle(NodeHost open, boolean leads) {
-            if (open.hooks().leadership().isSlow(id)) {
+            boolean isSlow = open.hooks().leadership().isSlow(id);
+            if (isSlow || isCongested()) {
                 if (leads) {
-                    overloadedUntilMs = scheduler.nowMs() + AFTER_OVERLOAD_MS;
+                    onOverloaded();
                 }
-                return "its disk or its link is slow";
+                return isSlow ? "its disk or its link is slow" : "it answers late, as on a congested link";
             } else if (leads) {
                 return null;
             } else if (scheduler.nowMs() < overloadedUntilMs) {
-                return "its disk or its link has been slow while it led, less than ten minutes ago";
+                return "it was too slow while it led; it gets another attempt after " + overloadWaitMs / 1_000
+                        + " s, or a restart";
+            } else if (scheduler.nowMs() < unstableUntilMs) {
+                return "it has been silent twice, the last time less than a minute ago";
             } else if (followsSecondCrash && hasJustCrashed()) {
                 return "it has crashed twice, and has been up for less than a minute";
             }
-            return isCongested() ? "it answers late, as on a congested link" : null;
+            return null;
+        }
+
+        private void onOverloaded() {
+            long nowMs = scheduler.nowMs();
+            if (nowMs >= overloadedUntilMs) {
+                overloadWaitMs = nowMs - overloadedUntilMs > MAX_OVERLOAD_WAIT_MS
+                        ? FIRST_OVERLOAD_WAIT_MS
+                        : Math.min(4 * overloadWaitMs, MAX_OVERLOAD_WAIT_MS);
+            }
+            overloadedUntilMs = nowMs + overloadWaitMs;
         }
 
         /** A server that was killed to get another build has not crashed. */
@@ -193,14 +223,27 @@ public final class PeerBuilds {
             return new Answer(dueMs, groups, false);
         }
 
-        private synchronized void onAnswer(Answer next) {
-            if (next.askedMs < answer.askedMs) {
+        private synchronized void onAnswer(Answer received) {
+            if (received.askedMs < answer.askedMs) {
                 return;
             }
-            boolean hasChanged = next.failed != answer.failed || !next.groups.equals(answer.groups);
             NodeHost open = Objects.requireNonNull(host);
-            Duration took = Duration.ofMillis(scheduler.nowMs() - next.askedMs);
-            lateAnswers = open.hooks().leadership().isLate(took) ? Math.min(2, lateAnswers + 1) : 0;
+            Duration took = Duration.ofMillis(scheduler.nowMs() - received.askedMs);
+            // A server that is down or cut off is not congested.
+            boolean isLate = open.hooks().leadership().isLate(took) && !isDown(open);
+            if (lateAnswers == 0) {
+                lateSinceMs = scheduler.nowMs();
+            }
+            lateAnswers = isLate ? Math.min(2, lateAnswers + 1) : 0;
+            // A congested server still counts for the calls that meet its names.
+            Answer next = received.failed && isLate ? new Answer(received.askedMs, answer.groups, true) : received;
+            boolean hasChanged = next.failed != answer.failed || !next.groups.equals(answer.groups);
+            if (answer.failed && !next.failed && hasAnswered) {
+                long nowMs = scheduler.nowMs();
+                unstableUntilMs = nowMs - silenceEndedMs < AFTER_CRASH_MS ? nowMs + AFTER_CRASH_MS : LONG_AGO_MS;
+                silenceEndedMs = nowMs;
+            }
+            hasAnswered |= !next.failed;
             answer = next;
             reviewSoon(hasChanged);
             Build known = build;
@@ -328,10 +371,13 @@ public final class PeerBuilds {
                 .orElse(Rank.ANSWERS);
         // Two builds that store different names must not take turns. A server of 0.13 has no answers, and never loses.
         boolean lacksInput = here.containsKey(Rank.SENT);
-        boolean losesTie = first.isStored()
-                && !other.answers().isEmpty()
-                && (lacksInput == there.containsKey(Rank.SENT) ? ownDigest < digest : lacksInput);
-        boolean yields = here.containsKey(first) && (!there.containsKey(first) || losesTie);
+        boolean bothLackStored =
+                Stream.of(here, there).allMatch(each -> each.keySet().stream().anyMatch(Rank::isStored));
+        boolean inputsDecide = bothLackStored && lacksInput != there.containsKey(Rank.SENT);
+        boolean mayLoseTie = first.isStored() && !other.answers().isEmpty();
+        boolean yields = inputsDecide
+                ? lacksInput && mayLoseTie
+                : here.containsKey(first) && (!there.containsKey(first) || (mayLoseTie && ownDigest < digest));
         // A command or an event changes no known call, so it moves only the groups that meet it.
         boolean isNewer =
                 yields && (first.isStored() || (here.containsKey(Rank.ANSWERS) && !there.containsKey(Rank.ANSWERS)));
