@@ -63,7 +63,7 @@ public final class Compactor {
     private long excessBytes() {
         long tolerated = chunks.liveBytes() / 2 + effort.spareBytes();
         long cost = Math.max(0, index.tombstones() - FREE_TOMBSTONES) * COST_OF_A_TOMBSTONE;
-        return chunks.wastedBytes() - Math.max(tolerated / 8, tolerated - cost);
+        return chunks.wastedBytes() - Math.max(tolerated / 16, tolerated - cost);
     }
 
     /**
