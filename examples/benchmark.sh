@@ -26,6 +26,7 @@
 # benchmark.sh jmh [JMH options]: microbenchmarks of the protocol, the save path and serialization, with allocation rates.
 #
 # JAVA_HOME selects the JDK. HEAP sets and pre-touches the heap (default 4g, not pre-touched). JOPTS adds JVM options.
+# The hosts of busy and failover start from an AOT cache, which their first run makes; JOPTS=-XX:AOTMode=off leaves it out.
 # LOG=info prints the hosts' logs to standard error.
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
@@ -69,4 +70,9 @@ case "${1:-}" in
   # Off-heap memory can be measured only if the whole heap is pre-touched.
   snapshots) shift; main=SnapshotBench; heap+=(-XX:+AlwaysPreTouch) ;;
 esac
+if [ $main = BusyBench ] || [ $main = FailoverBench ]; then
+  # Their hosts inherit the class path and the flags.
+  [ -n "$(find "$module/target" -maxdepth 1 -name '*.aot' -newer "$module/target/.built")" ] || (exec_cached)
+  exec_cached "${heap[@]}" "${extra[@]}" "io.flotilla.example.benchmark.$main" "$@"
+fi
 exec "$java" "${heap[@]}" "${flags[@]}" "${extra[@]}" -cp "$classpath" "io.flotilla.example.benchmark.$main" "$@"

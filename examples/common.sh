@@ -34,11 +34,11 @@ show_progress() {
   done
 }
 
-# exec_cached ARGUMENT ...: runs java on the jars of $module, from an AOT cache.
+# exec_cached ARGUMENT ...: runs java on the jars of $module, from an AOT cache. Without arguments, makes that cache.
 exec_cached() {
   local jar
   jar=$(ls -t "$module"/target/flotilla-*[0-9].jar | head -n 1)
-  exec "$root/raft-core/cli/src/dist/bin/flotilla-java" -cp "$jar:$module/target/lib/*" "${flags[@]}" "$@"
+  exec "$root/raft-core/cli/src/dist/bin/flotilla-java" -cp "$jar:$module/target/lib/*" ${1+"${flags[@]}"} "$@"
 }
 
 # use_example NAME DESCRIPTION [OTHER ...]: as use_module, for examples/NAME and the OTHER examples it depends on.

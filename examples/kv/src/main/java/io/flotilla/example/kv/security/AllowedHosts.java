@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -16,6 +17,8 @@ import org.jspecify.annotations.Nullable;
 public final class AllowedHosts {
     /** Allows every name. */
     public static final AllowedHosts ANY = new AllowedHosts(Set.of());
+
+    private static final Pattern PORT = Pattern.compile(":[0-9]*$");
 
     private final Set<String> names;
 
@@ -49,7 +52,7 @@ public final class AllowedHosts {
         if (names.isEmpty() || header == null) {
             return true;
         }
-        String host = header.replaceFirst(":[0-9]*$", "");
+        String host = PORT.matcher(header).replaceFirst("");
         return names.contains(normalize(host))
                 || NetUtil.isValidIpV4Address(host)
                 || (host.startsWith("[") && NetUtil.isValidIpV6Address(host));
