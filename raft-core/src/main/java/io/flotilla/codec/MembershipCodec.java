@@ -7,7 +7,9 @@ import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.Membership;
+import io.flotilla.model.internal.SharedValues;
 import io.flotilla.spi.BadFrameException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.SortedMap;
@@ -61,6 +63,9 @@ public final class MembershipCodec {
     private static final List<MemberRole> ROLES =
             List.of(MemberRole.VOTER, MemberRole.LEARNER, MemberRole.WITNESS, MemberRole.LEAVING);
 
+    /** Thousands of groups record the same membership at once, as with their first sessions. */
+    private static final SharedValues<ByteBuffer, Membership> DECODED = new SharedValues<>(MembershipCodec::read);
+
     private MembershipCodec() {}
 
     /**
@@ -102,9 +107,16 @@ public final class MembershipCodec {
      * @throws CorruptRecordException if the bytes are invalid
      */
     public static Membership decode(DirectBuffer buffer, int offset, int length) {
+        byte[] bytes = new byte[length];
+        buffer.getBytes(offset, bytes);
+        return DECODED.get(ByteBuffer.wrap(bytes));
+    }
+
+    private static Membership read(ByteBuffer bytes) {
+        int length = bytes.capacity();
         try {
             PayloadReader reader = new PayloadReader();
-            reader.wrap(buffer, offset, length);
+            reader.wrap(new ByteView(bytes.array()), 0, length);
             int version = reader.readByte();
             Membership membership = switch (version) {
                 case VERSION -> readPlain(reader);

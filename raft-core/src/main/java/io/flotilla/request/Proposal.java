@@ -68,6 +68,11 @@ public sealed class Proposal extends RoutedRequest<ProposalResult>
         return sessionOperation() == SessionEntry.OPEN;
     }
 
+    /** Whether it has the first command of a session, whose caller has already waited for the opening. */
+    public boolean followsOpening() {
+        return sessionOperation() == SessionEntry.COMMAND && SessionEntry.sequence(payload, offset()) == 1;
+    }
+
     /** Whether a caller closes its managed session, which would otherwise expire. */
     public boolean isClosingByCaller() {
         return sessionOperation() == SessionEntry.CLOSE

@@ -86,11 +86,12 @@ public final class Inbox {
 
     /**
      * Whether the request may be refused under overload. Administrative calls are exempt, because they may be needed to
-     * end the overload. Timer entries are exempt too, because {@link TimerEntryScheduler} limits them.
+     * end the overload. Timer entries are exempt too, because {@link TimerEntryScheduler} limits them. So is a
+     * session's first command, because its opening was admitted.
      */
     private static boolean isSheddable(Request request) {
         Request local = request.future();
-        return (local instanceof Proposal proposal && proposal.kind() != EntryKind.TIMER)
+        return (local instanceof Proposal proposal && proposal.kind() != EntryKind.TIMER && !proposal.followsOpening())
                 || local instanceof ReadRequest
                 || (local instanceof GroupCallRequest<?> call && call.call() instanceof GroupCall.Query);
     }

@@ -1,5 +1,6 @@
 package io.flotilla.engine.worker;
 
+import io.flotilla.request.Proposal;
 import io.flotilla.request.Request;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -13,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The requests of one group form a batch and keep their order. Batches are admitted whole, oldest first.
  * A longer backlog forms larger batches, which lowers the cost per request.
+ *
+ * <p>A call waits here once: a batch that begins with a session's first command is next, because the session's opening
+ * has already waited. That command also announces the opening's commit, which saves a round of messages.
  */
 final class RequestBacklog {
     private record Batch(long groupId, long sinceNs, ArrayDeque<Request> requests) {}
@@ -49,13 +53,26 @@ final class RequestBacklog {
     void add(Request request, long nowNs) {
         Batch batch = byGroup.get(request.groupId());
         if (batch == null) {
-            batch = new Batch(request.groupId(), nowNs, new ArrayDeque<>(1));
+            boolean isNext = request.future() instanceof Proposal proposal && proposal.followsOpening();
+            batch = new Batch(request.groupId(), isNext ? nowNs - waitNs(nowNs) : nowNs, new ArrayDeque<>(1));
             byGroup.put(batch.groupId, batch);
-            batches.add(batch);
+            if (isNext) {
+                addNext(batch);
+            } else {
+                batches.add(batch);
+            }
         }
         batch.requests.add(request);
         size++;
         earliestDeadlineNs = Math.min(earliestDeadlineNs, request.deadlineNs());
+    }
+
+    private void addNext(Batch batch) {
+        Batch begun = inBatch ? batches.remove() : null;
+        batches.addFirst(batch);
+        if (begun != null) {
+            batches.addFirst(begun);
+        }
     }
 
     /** Removes the next request; null if none waits. */

@@ -65,6 +65,21 @@ class BusyGroupsTest {
         assertThat(messages / 300).as("messages of a group").isLessThan(5 * MESSAGES_PER_WRITE);
     }
 
+    /** Each leader opens about 150 sessions a second, so its 270 groups need two seconds for either step. */
+    @Test
+    void firstCallWaitsForItsAdmissionOnlyOnce() {
+        Fleet groups = Fleet.manyGroups(810, limits(256, 3, 1 << 20));
+        groups.stage.setDelays(10);
+
+        var calls = groups.ids()
+                .mapToObj(group -> groups.leaderHost(group).propose(group, COMMAND, TIMEOUT))
+                .toList();
+        groups.stage.runFor(1_000);
+
+        assertThat(calls).filteredOn(CompletableFuture::isDone).hasSizeGreaterThan(100);
+        calls.forEach(groups::await);
+    }
+
     @Test
     void heartbeatsToAHostThatIsDownAreBounded() {
         Fleet groups = Fleet.manyGroups(300, limits(8, 1024, 1 << 20));
