@@ -7,14 +7,39 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The base class of request failures, with one subclass per cause. {@link #outcome()} tells whether the request may
- * have taken effect. Exceptions that are frequent under load have no stack trace.
+ * have taken effect. Exceptions that are frequent under load have no stack trace, unless {@link
+ * Blocking#await} throws them.
  */
-public abstract sealed class FlotillaException extends RuntimeException {
+public abstract sealed class FlotillaException extends RuntimeException implements Cloneable {
     private final Outcome outcome;
+    private final boolean hasTrace;
 
     private FlotillaException(Outcome outcome, String message, @Nullable Throwable cause, boolean trace) {
-        super(message, cause, false, trace);
+        this.hasTrace = trace; // the superclass's constructor fills in the stack trace
         this.outcome = outcome;
+        super(message, cause, false, true);
+    }
+
+    /** Does nothing for the exceptions that have no stack trace. */
+    @Override
+    @SuppressWarnings("UnsynchronizedOverridesSynchronized") // the inherited method locks
+    public final Throwable fillInStackTrace() {
+        return hasTrace ? super.fillInStackTrace() : this;
+    }
+
+    /** Returns a copy, because many callers may share one exception. */
+    final FlotillaException withCallersStack() {
+        try {
+            FlotillaException copy = (FlotillaException) clone();
+            copy.recordStack();
+            return copy;
+        } catch (CloneNotSupportedException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    private void recordStack() {
+        var _ = super.fillInStackTrace();
     }
 
     /** Returns whether the failed request may have taken effect. */
@@ -214,9 +239,19 @@ public abstract sealed class FlotillaException extends RuntimeException {
      * The deadline passed, or cannot be met at the current load. The outcome is unknown if the request may have been
      * appended to a log.
      */
-    public static final class DeadlineExceeded extends FlotillaException {
+    public static sealed class DeadlineExceeded extends FlotillaException {
         public DeadlineExceeded(Outcome outcome, String message) {
             super(outcome, message, null, false);
+        }
+    }
+
+    /**
+     * The group has served a query, whose lookup still signalled {@link io.flotilla.statemachine.NotYet} at the
+     * deadline. This is no outage. Ask again to keep waiting.
+     */
+    public static final class StillWaiting extends DeadlineExceeded {
+        public StillWaiting(String message) {
+            super(Outcome.NOT_APPLIED, message);
         }
     }
 

@@ -3,11 +3,16 @@ package io.flotilla;
 import io.flotilla.client.ManagedSessions;
 import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
+import io.flotilla.host.names.CallerNames;
+import io.flotilla.host.names.CallerNames.Sender;
+import io.flotilla.host.names.NameRules;
 import io.flotilla.request.CancellingFuture;
+import io.flotilla.request.Futures;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
+import java.util.concurrent.SubmissionPublisher;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -20,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>{@code
  * GroupClient<Transfer, Integer, Statement> book = GroupClient.of(host, groupId, codec);
- * long index = book.propose(transfer, timeout).join().index();
- * Statement statement = book.readAtIndex(index, account, timeout).join();
+ * long index = await(book.propose(transfer, timeout)).index();
+ * Statement statement = await(book.readAtIndex(index, account, timeout));
  * }</pre>
  *
  * <p>The state machine, of any kind, receives queries as {@code byte[]}. It returns encoded results from {@code lookup}
@@ -38,8 +43,14 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  */
 public final class GroupClient<C, Q, R> {
+    private static final byte[] NO_PAYLOAD = {};
+    private static final Duration LOOKUP_TIMEOUT = Duration.ofMinutes(1);
+
     private final GroupCaller host;
+    /** 0 if this client has a name. */
     private final long groupId;
+
+    private final @Nullable String name;
     private final GroupCodec<C, Q, R> codec;
 
     /**
@@ -60,24 +71,49 @@ public final class GroupClient<C, Q, R> {
      */
     public record Executed<C>(long index, C command, LogPosition nextPosition) {}
 
-    private GroupClient(GroupCaller host, long groupId, GroupCodec<C, Q, R> codec) {
+    private GroupClient(GroupCaller host, long groupId, @Nullable String name, GroupCodec<C, Q, R> codec) {
         this.host = Objects.requireNonNull(host, "host");
         this.groupId = groupId;
+        this.name = name;
         this.codec = Objects.requireNonNull(codec, "codec");
     }
 
     /** Returns a client of a group, without checking that the group exists. The caller still owns {@code host}. */
     public static <C, Q, R> GroupClient<C, Q, R> of(NodeHost host, long groupId, GroupCodec<C, Q, R> codec) {
-        return new GroupClient<>(host, groupId, codec);
+        return new GroupClient<>(host, groupId, null, codec);
     }
 
     /** As {@link #of(NodeHost, long, GroupCodec)}, for a host or a {@link ClusterClient}. */
     public static <C, Q, R> GroupClient<C, Q, R> of(GroupCaller caller, long groupId, GroupCodec<C, Q, R> codec) {
-        return new GroupClient<>(caller, groupId, codec);
+        return new GroupClient<>(caller, groupId, null, codec);
     }
 
-    /** Returns the group of this client. */
+    /**
+     * Returns a client of whichever group has a name, without checking that there is one. Its commands and reads follow
+     * the name as those of {@link NamedGroups} do. A session, a prepared command and a subscription stay with the group
+     * that the name had at their start.
+     *
+     * <p>An index or a term belongs to one group. So {@link #groupId}, {@link #proposeInTerm}, {@link #readAtIndex},
+     * {@link #staleRead} and {@link #positionAfter} fail with {@link FlotillaException.InvalidRequest}; use a client of
+     * the id from {@link NamedGroups#idOf} for them.
+     *
+     * @throws FlotillaException.InvalidRequest if the name is invalid
+     */
+    public static <C, Q, R> GroupClient<C, Q, R> of(GroupCaller caller, String name, GroupCodec<C, Q, R> codec) {
+        NameRules.requireName(name);
+        return new GroupClient<>(caller, 0, name, codec);
+    }
+
+    /**
+     * Returns the group of this client.
+     *
+     * @throws FlotillaException.InvalidRequest if this client has a name
+     */
     public long groupId() {
+        if (name != null) {
+            throw new FlotillaException.InvalidRequest("this call needs one group, but " + describeGroup()
+                    + " can change; use a client of the id from NamedGroups.idOf");
+        }
         return groupId;
     }
 
@@ -86,13 +122,12 @@ public final class GroupClient<C, Q, R> {
      * see {@link GroupCaller#propose(long, byte[], Duration)}.
      */
     public CompletableFuture<Applied<R>> propose(C command, Duration timeout) {
-        return call(() -> host.propose(groupId, encode(codec.commands(), command), timeout), this::decodeApplied);
+        return sendCommand(command, timeout, host::propose);
     }
 
     /** Makes a raw proposal, without a session; see {@link GroupCaller#propose(long, byte[], Duration, Routing)}. */
     public CompletableFuture<Applied<R>> propose(C command, Duration timeout, Routing routing) {
-        return call(
-                () -> host.propose(groupId, encode(codec.commands(), command), timeout, routing), this::decodeApplied);
+        return sendCommand(command, timeout, (id, bytes, left) -> host.propose(id, bytes, left, routing));
     }
 
     /**
@@ -100,15 +135,13 @@ public final class GroupClient<C, Q, R> {
      */
     public CompletableFuture<Applied<R>> proposeInTerm(long term, C command, Duration timeout) {
         return call(
-                () -> local("proposeInTerm").proposeInTerm(groupId, term, encode(codec.commands(), command), timeout),
+                () -> local("proposeInTerm").proposeInTerm(groupId(), term, encode(codec.commands(), command), timeout),
                 this::decodeApplied);
     }
 
     /** Proposes a command with retries, but without an order; see {@link ManagedSessions#propose}. */
     public CompletableFuture<Applied<R>> proposeExactlyOnce(C command, Duration timeout) {
-        return call(
-                () -> host.sessions().propose(groupId, encode(codec.commands(), command), timeout),
-                this::decodeApplied);
+        return sendCommand(command, timeout, host.sessions()::propose);
     }
 
     /**
@@ -116,13 +149,13 @@ public final class GroupClient<C, Q, R> {
      */
     public CompletableFuture<SessionCommand> prepareExactlyOnce(C command, Duration timeout) {
         return call(
-                () -> host.sessions().prepare(groupId, encode(codec.commands(), command), timeout),
+                () -> send(encode(codec.commands(), command), false, timeout, host.sessions()::prepare),
                 Function.identity());
     }
 
     /** Opens a session for the methods below; see {@link NodeHost#openSession}. The caller closes it. */
     public CompletableFuture<Session> openSession(Duration timeout) {
-        return host.openSession(groupId, timeout);
+        return send(NO_PAYLOAD, false, timeout, (id, _, left) -> host.openSession(id, left));
     }
 
     /**
@@ -160,30 +193,29 @@ public final class GroupClient<C, Q, R> {
 
     /** Performs a linearizable read; see {@link NodeHost#read}. */
     public CompletableFuture<R> read(Q query, Duration timeout) {
-        return host instanceof NodeHost local // which may read without a copy of the query
-                ? call(() -> local.read(groupId, encode(codec.queries(), query), timeout), this::decodeAnswer)
-                : call(() -> host.query(groupId, encode(codec.queries(), query), timeout), this::decodeAnswer);
+        // A host may read without a copy of the query.
+        return host instanceof NodeHost local
+                ? sendQuery(query, timeout, local::read)
+                : sendQuery(query, timeout, host::query);
     }
 
     /** Reads under the leader's lease if it has one; see {@link Reads#withLease}. */
     public CompletableFuture<R> readWithLease(Q query, Duration timeout) {
         return host instanceof NodeHost local
-                ? call(
-                        () -> local.reads().withLease(groupId, encode(codec.queries(), query), timeout),
-                        this::decodeAnswer)
-                : call(() -> host.queryWithLease(groupId, encode(codec.queries(), query), timeout), this::decodeAnswer);
+                ? sendQuery(query, timeout, local.reads()::withLease)
+                : sendQuery(query, timeout, host::queryWithLease);
     }
 
     /** Reads the local replica once it has applied {@code index}; see {@link Reads#atIndex}. */
     public CompletableFuture<R> readAtIndex(long index, Q query, Duration timeout) {
         return call(
-                () -> local("readAtIndex").reads().atIndex(groupId, index, encode(codec.queries(), query), timeout),
+                () -> local("readAtIndex").reads().atIndex(groupId(), index, encode(codec.queries(), query), timeout),
                 this::decodeAnswer);
     }
 
     /** Reads the local replica on the calling thread, and throws any failure; see {@link NodeHost#staleRead}. */
     public R staleRead(Q query) {
-        return decodeAnswer(local("staleRead").staleRead(groupId, encode(codec.queries(), query)));
+        return decodeAnswer(local("staleRead").staleRead(groupId(), encode(codec.queries(), query)));
     }
 
     /**
@@ -191,18 +223,53 @@ public final class GroupClient<C, Q, R> {
      * cannot be decoded ends the subscription with {@link FlotillaException.InvalidRequest}, which names its index.
      */
     public Flow.Publisher<Executed<C>> subscribe(LogPosition from) {
-        Flow.Publisher<LogEntry> entries = host.subscribe(groupId, from);
+        Flow.Publisher<LogEntry> entries = name == null ? host.subscribe(groupId, from) : subscribeByName(name, from);
         return subscriber -> entries.subscribe(new DecodingSubscriber(subscriber));
+    }
+
+    private Flow.Publisher<LogEntry> subscribeByName(String groupName, LogPosition from) {
+        Objects.requireNonNull(from, "from");
+        return subscriber -> {
+            var _ = NamedGroups.of(host).idOf(groupName, LOOKUP_TIMEOUT).whenComplete((id, failure) -> {
+                if (failure == null) {
+                    host.subscribe(id, from).subscribe(subscriber);
+                } else {
+                    var failed = new SubmissionPublisher<LogEntry>(Runnable::run, 1);
+                    failed.closeExceptionally(Futures.toFlotillaException(failure));
+                    failed.subscribe(subscriber);
+                }
+            });
+        };
     }
 
     /** Returns the position from which to {@link #subscribe} to new commands only; see {@link Reads#endPosition}. */
     public CompletableFuture<LogPosition> endPosition(Duration timeout) {
-        return host.endPosition(groupId, timeout);
+        return send(NO_PAYLOAD, false, timeout, (id, _, left) -> host.endPosition(id, left));
     }
 
     /** Returns the position after a command of this group; see {@link GroupCaller#positionAfter}. */
     public CompletableFuture<LogPosition> positionAfter(Applied<?> applied, Duration timeout) {
-        return host.positionAfter(groupId, new ProposalResult(applied.index(), applied.term(), 0, null), timeout);
+        ProposalResult result = new ProposalResult(applied.index(), applied.term(), 0, null);
+        return Futures.catchIntoFuture(() -> host.positionAfter(groupId(), result, timeout));
+    }
+
+    private CompletableFuture<Applied<R>> sendCommand(C command, Duration timeout, Sender<ProposalResult> sender) {
+        return call(() -> send(encode(codec.commands(), command), true, timeout, sender), this::decodeApplied);
+    }
+
+    private <T extends @Nullable Object> CompletableFuture<R> sendQuery(Q query, Duration timeout, Sender<T> sender) {
+        return call(() -> send(encode(codec.queries(), query), false, timeout, sender), this::decodeAnswer);
+    }
+
+    private <T extends @Nullable Object> CompletableFuture<T> send(
+            byte[] payload, boolean isCommand, Duration timeout, Sender<T> sender) {
+        return name == null
+                ? sender.send(groupId, payload, timeout)
+                : ((CallerNames) NamedGroups.of(host)).call(name, payload, isCommand, timeout, sender);
+    }
+
+    private String describeGroup() {
+        return name == null ? "group " + groupId : "the group of \"" + name + "\"";
     }
 
     private NodeHost local(String call) {
@@ -210,7 +277,7 @@ public final class GroupClient<C, Q, R> {
             return local;
         }
         throw new FlotillaException.InvalidRequest(
-                call + " needs a host with a replica of group " + groupId + "; on a client, use propose or read");
+                call + " needs a host with a replica of " + describeGroup() + "; on a client, use propose or read");
     }
 
     /** Like {@code thenApply}, but does not wrap failures, and passes a cancellation on. */
@@ -245,9 +312,9 @@ public final class GroupClient<C, Q, R> {
     }
 
     private void requireGroup(long sessionGroupId) {
-        if (sessionGroupId != groupId) {
-            throw new FlotillaException.InvalidRequest("the session belongs to group " + sessionGroupId + ", not "
-                    + groupId + "; use a client of that group");
+        if (name == null ? sessionGroupId != groupId : !NamedGroups.isInRange(sessionGroupId)) {
+            throw new FlotillaException.InvalidRequest("the session belongs to group " + sessionGroupId + ", not to "
+                    + describeGroup() + "; use a client of that group");
         }
     }
 
@@ -257,7 +324,7 @@ public final class GroupClient<C, Q, R> {
             return Objects.requireNonNull(encoder.encode(value), "the codec returned null");
         } catch (Exception e) {
             throw new FlotillaException.InvalidRequest(
-                    "cannot encode a " + value.getClass().getName() + " for group " + groupId + ": " + e, e);
+                    "cannot encode a " + value.getClass().getName() + " for " + describeGroup() + ": " + e, e);
         }
     }
 
@@ -266,7 +333,7 @@ public final class GroupClient<C, Q, R> {
             return new Applied<>(result.index(), result.term(), decode(result.data()));
         } catch (Throwable e) { // even an Error must complete the future
             throw new FlotillaException.ResultUnavailable("the command was applied at index " + result.index()
-                    + " of group " + groupId + ", but its result cannot be decoded: " + e
+                    + " of " + describeGroup() + ", but its result cannot be decoded: " + e
                     + "; do not propose it again");
         }
     }
@@ -311,7 +378,7 @@ public final class GroupClient<C, Q, R> {
             } catch (Throwable e) { // even an Error must reach the subscriber
                 Objects.requireNonNull(subscription).cancel();
                 target.onError(new FlotillaException.InvalidRequest(
-                        "cannot decode the command at index " + entry.index() + " of group " + groupId + ": " + e
+                        "cannot decode the command at index " + entry.index() + " of " + describeGroup() + ": " + e
                                 + "; fix the codec, or subscribe from the next index",
                         e));
                 return;

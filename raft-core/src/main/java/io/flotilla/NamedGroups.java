@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>{@code
  * NamedGroups tenants = NamedGroups.of(client);
- * tenants.create("acme", timeout).join();
- * tenants.propose("acme", command, timeout).join();
+ * await(tenants.create("acme", timeout));
+ * await(tenants.propose("acme", command, timeout));
  * }</pre>
  *
  * <p>A name has 1 to 255 bytes of UTF-8, and no control character. A new one has no U+FFFD, and no white space at its

@@ -78,6 +78,7 @@ record EngineContext(
                 completions,
                 () -> Objects.requireNonNull(leaderCalls.get()),
                 transfers.storage().space(),
+                memory.waitingRoom(),
                 metrics,
                 groupLog);
     }

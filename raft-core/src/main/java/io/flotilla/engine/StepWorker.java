@@ -14,7 +14,9 @@ import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.replica.GroupClock;
 import io.flotilla.replica.Replica;
 import io.flotilla.request.EngineThreads;
+import io.flotilla.request.ReadRequest;
 import io.flotilla.request.Request;
+import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.spi.EngineAgent;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -285,6 +287,8 @@ public final class StepWorker implements EngineAgent {
             DamageMarks.onChanged(changed.handle(), groups, parts.writes);
         } else if (control instanceof Control.Subscribed subscribed) {
             groups.find(subscribed.groupId()); // replays
+        } else if (control instanceof Control.Wait wait) {
+            onNotYet(wait.machine(), wait.read());
         } else if (control instanceof Control.Save save) {
             parts.records.save(save);
         } else if (control instanceof Control.SaveClocks save) {
@@ -297,6 +301,15 @@ public final class StepWorker implements EngineAgent {
             parts.lifecycle.onDeclined(declined.groupId());
         } else if (control instanceof Control.Delete delete) {
             parts.deletion.delete(delete);
+        }
+    }
+
+    private void onNotYet(ReplicaMachine machine, ReadRequest read) {
+        Replica replica = groups.find(read.groupId());
+        if (replica != null && replica.handle().machine().equals(machine) && replica.onNotYet(read)) {
+            groups.touch(replica);
+        } else {
+            parts.router.fail(read, new FlotillaException.NoLeader(read.groupId())); // a local read starts again
         }
     }
 

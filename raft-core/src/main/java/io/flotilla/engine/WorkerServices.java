@@ -8,6 +8,7 @@ import io.flotilla.engine.flow.Priority;
 import io.flotilla.engine.flow.Turn;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.worker.ApplyWork;
+import io.flotilla.engine.worker.Control;
 import io.flotilla.engine.worker.SteadyReplicas;
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.Membership;
@@ -24,8 +25,10 @@ import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaServices;
 import io.flotilla.replica.SnapshotRunner;
 import io.flotilla.request.Proposal;
+import io.flotilla.request.ReadRequest;
 import io.flotilla.request.Request;
 import io.flotilla.request.TransferRequest;
+import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.spi.WriteBatch;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -140,6 +143,11 @@ final class WorkerServices implements ReplicaServices, SteadyReplicas.Output {
                 || !parts.context.threads().readPool.offer(task)) {
             parts.userCode.runOnPool(task);
         }
+    }
+
+    @Override
+    public void onNotYet(ReplicaMachine machine, ReadRequest read) {
+        parts.inbox.submit(new Control.Wait(machine, read));
     }
 
     @Override

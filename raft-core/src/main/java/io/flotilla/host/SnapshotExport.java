@@ -162,9 +162,6 @@ record SnapshotExport(HostThreads threads, SnapshotStorage storage, RequestIntak
                         Limits.MAX_TIMEOUT);
                 return true;
             } catch (FlotillaException.NoLeader | FlotillaException.DeadlineExceeded e) {
-                if (Thread.currentThread().isInterrupted()) {
-                    throw e;
-                }
                 ReplicaHandle now = requests.requireMember(groupId);
                 boolean catchingUp =
                         now.machine().isBusy() || now.machine().appliedIndex() + now.fetchedBytes() != progress;

@@ -3,6 +3,7 @@ package io.flotilla.replica;
 import io.flotilla.report.GroupLog;
 import io.flotilla.request.LeaderCalls;
 import io.flotilla.request.Measurements;
+import io.flotilla.request.WaitingRoom;
 import io.flotilla.snapshot.DiskSpace;
 import io.flotilla.spi.LogDb;
 import java.util.function.Supplier;
@@ -23,5 +24,6 @@ public record HostResources(
         Completions completions,
         Supplier<LeaderCalls> leaderCalls,
         DiskSpace diskSpace,
+        WaitingRoom waitingRoom,
         Measurements metrics,
         GroupLog groupLog) {}

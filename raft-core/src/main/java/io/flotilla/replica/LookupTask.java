@@ -1,10 +1,16 @@
 package io.flotilla.replica;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.request.AwaitedChange;
 import io.flotilla.request.HeldWakes;
 import io.flotilla.request.ReadRequest;
+import io.flotilla.request.WaitingRoom;
+import io.flotilla.rsm.ReplicaMachine;
+import io.flotilla.statemachine.NotYet;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -14,9 +20,19 @@ public final class LookupTask implements GroupWork {
     /** A lookup that has run for this long no longer holds up the reads behind it. */
     private static final long BLOCKED_NS = 200_000_000L;
 
+    /** Takes the place of a read that has returned to its replica to wait. */
+    private static final ReadRequest RETURNED = new ReadRequest(0, ReadRequest.BARRIER, 0);
+
+    static {
+        RETURNED.complete(null);
+    }
+
+    private final LookupServices services;
     private final ReplicaHandle handle;
     private final List<ReadRequest> reads;
     private final Completions completions;
+    /** The time of the lookups; null unless they are those of waiting queries. */
+    private final @Nullable AtomicLong spentNs;
     /** The first read that no thread has taken yet. */
     private final AtomicInteger next = new AtomicInteger();
     /** The value of {@link #next} that the step worker has last seen, and since when. */
@@ -31,11 +47,13 @@ public final class LookupTask implements GroupWork {
     @Nullable
     FlotillaException stopCause;
 
-    /** @param reads must not change afterwards */
-    LookupTask(ReplicaHandle handle, List<ReadRequest> reads, Completions completions) {
+    /** @param reads a mutable list, which then belongs to this task */
+    LookupTask(ReplicaHandle handle, LookupServices services, List<ReadRequest> reads, boolean isTimed) {
+        this.services = services;
         this.handle = handle;
         this.reads = reads;
-        this.completions = completions;
+        this.completions = services.host().completions();
+        this.spentNs = isTimed ? new AtomicLong() : null;
     }
 
     @Override
@@ -94,7 +112,7 @@ public final class LookupTask implements GroupWork {
                 } else {
                     HeldWakes.release(); // the caller's callback may run here
                 }
-                serve(read);
+                serveAndMeasure(at, read);
                 inTime = hasTime.getAsBoolean();
             }
         } finally {
@@ -116,21 +134,47 @@ public final class LookupTask implements GroupWork {
             seenNs = nowNs;
         }
         return nowNs - seenNs >= BLOCKED_NS && taken < reads.size() && next.compareAndSet(taken, reads.size())
-                ? new LookupTask(handle, List.copyOf(reads.subList(taken, reads.size())), completions)
+                ? new LookupTask(handle, services, new ArrayList<>(reads.subList(taken, reads.size())), false)
                 : null;
     }
 
+    /** Returns the time that the lookups have taken since the last call; 0 unless the task is timed. */
+    long takeSpentNs() {
+        return spentNs == null ? 0 : spentNs.getAndSet(0);
+    }
+
+    private void serveAndMeasure(int position, ReadRequest read) {
+        long startNs = spentNs == null ? 0 : services.clockNs();
+        serve(position, read);
+        if (spentNs != null) {
+            spentNs.addAndGet(services.clockNs() - startNs);
+        }
+    }
+
     @SuppressWarnings("ReferenceEquality") // identity is meant
-    private void serve(ReadRequest read) {
+    private void serve(int position, ReadRequest read) {
+        ReplicaMachine machine = handle.machine();
+        long seenIndex = machine.appliedIndex();
         Object answer = null;
         FlotillaException failure = null;
         try {
             answer = read.query() == ReadRequest.BARRIER
                     ? null
-                    : handle.machine()
-                            .lookup(
-                                    read.query(),
-                                    () -> read.isDone() || handle.machine().isStopping());
+                    : machine.lookup(read.query(), () -> read.isDone() || machine.isStopping());
+        } catch (NotYet | AwaitedChange signal) {
+            WaitingRoom room = services.host().waitingRoom();
+            boolean hasRoom = read.hasWaited() || room.tryAdmit(read);
+            if (hasRoom) {
+                read.setAwaitedChange(signal instanceof AwaitedChange change ? change : null);
+                read.setSeenIndex(seenIndex);
+                reads.set(position, RETURNED);
+                services.onNotYet(machine, read);
+                return;
+            } else if (signal instanceof AwaitedChange change) {
+                change.release();
+            }
+            failure = new FlotillaException.Busy("the queries that wait on this host have reached their limit of "
+                    + room.limitBytes() + " bytes; let fewer wait, or raise maxBytesInMemory");
         } catch (Throwable e) { // an exception in user code fails the read, not the thread
             failure = handle.lookupFailure(e);
         }

@@ -23,6 +23,7 @@ import io.flotilla.rsm.UserExceptions;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -57,6 +58,8 @@ final class PendingRequests {
 
     private final PendingReads reads;
     private final IndexedReads indexedReads = new IndexedReads();
+    /** Null until a query has had to wait. */
+    private @Nullable WaitingQueries waiting;
     /** Whether some waiting proposal may belong to a session. */
     private boolean mayHaveSessionEntries;
 
@@ -115,7 +118,11 @@ final class PendingRequests {
 
     /** Whether no caller needs the replica to stay awake. */
     boolean allowsSleep() {
-        return proposals.isEmpty() && !feed.hasCallers() && !hasReadsOrTransfer() && changes.areAllAccepted();
+        return proposals.isEmpty()
+                && !feed.hasCallers()
+                && !hasReadsOrTransfer()
+                && changes.areAllAccepted()
+                && (waiting == null || !waiting.hasDueReads());
     }
 
     /** Whether all callers wait for appended proposals that are not late. Those need no deadline check. */
@@ -133,6 +140,7 @@ final class PendingRequests {
         long inNs = changes.retryInNs(protocolNowNs);
         inNs = transfer == null ? inNs : Math.min(inNs, transfer.startInNs(protocolNowNs));
         long nextNs = Math.min(inNs == Long.MAX_VALUE ? inNs : nowNs + inNs, nextQueueCheckNs(nowNs, protocolNowNs));
+        nextNs = waiting == null ? nextNs : Math.min(nextNs, waiting.nextPollNs(nowNs));
         return sessionsLeaveNs > nowNs ? Math.min(nextNs, sessionsLeaveNs) : nextNs;
     }
 
@@ -174,7 +182,7 @@ final class PendingRequests {
     }
 
     private boolean hasOtherRequests() {
-        return hasReadsOrTransfer() || !changes.isEmpty();
+        return hasReadsOrTransfer() || !changes.isEmpty() || (waiting != null && !waiting.isEmpty());
     }
 
     private boolean hasReadsOrTransfer() {
@@ -280,6 +288,32 @@ final class PendingRequests {
         }
     }
 
+    /** Returns false if the read must find a leader. */
+    boolean tryKeepWaiting(ReadRequest read) {
+        if (isStranded(read)) {
+            return false;
+        }
+        if (waiting == null) {
+            waiting = new WaitingQueries(handle, services, services.nowNs());
+        }
+        waiting.add(read, services.nowNs());
+        return true;
+    }
+
+    /** A replica without a leader learns of no change, so it cannot tell that a query still has no answer. */
+    private boolean isStranded(ReadRequest read) {
+        return read.needsLeader() ? raft.role() != RoleKind.LEADER : read.index() < 0 && raft.leaderId() == 0;
+    }
+
+    /** Called when the leader has changed. The router starts local reads again, and remote callers repeat theirs. */
+    void releaseStrandedQueries() {
+        failReads(takeWaiting(this::isStranded), new FlotillaException.NoLeader(key.groupId()));
+    }
+
+    private List<ReadRequest> takeWaiting(Predicate<ReadRequest> condition) {
+        return waiting == null ? List.of() : waiting.takeIf(condition);
+    }
+
     void add(ReadyRequest request) {
         if (awaitingReady.size() >= MAX_AWAITING_READY) {
             services.fail(request, tooMany("pending ready calls", MAX_AWAITING_READY));
@@ -347,6 +381,7 @@ final class PendingRequests {
             serveReads();
             any = true;
         }
+        any |= sweep();
         if (!changes.isEmpty()) {
             changes.advance(nowNs);
             any = true;
@@ -468,11 +503,24 @@ final class PendingRequests {
     void serveReads() {
         serve(reads.take(feed.readableIndex()));
         serve(indexedReads.take(feed.readableIndex()));
+        sweep();
+    }
+
+    /** Runs the next waiting queries again. Returns whether there were any. */
+    private boolean sweep() {
+        if (waiting != null && (handle.isDivergent() || !replica.isActive())) {
+            failReads(takeWaiting(_ -> true), new FlotillaException.NoLeader(key.groupId()));
+        }
+        LookupTask slice = waiting == null ? null : waiting.nextSlice(feed.appliedIndex(), services.nowNs());
+        if (slice != null) {
+            lookup(slice);
+        }
+        return slice != null;
     }
 
     private void serve(List<ReadRequest> ready) {
         if (!ready.isEmpty()) {
-            lookup(new LookupTask(handle, ready, services.host().completions()));
+            lookup(new LookupTask(handle, services, ready, false));
         }
     }
 
@@ -569,10 +617,10 @@ final class PendingRequests {
 
     /** Fails the requests whose deadline has passed at {@code nowNs}, and repeats lost ReadIndex requests. */
     void checkDeadlines(long nowNs, long protocolNowNs) {
-        List<Proposal> waiting = new ArrayList<>(0);
+        List<Proposal> queued = new ArrayList<>(0);
         List<Proposal> appended = new ArrayList<>(0);
-        proposals.expire(nowNs, protocolNowNs, waiting, appended);
-        for (Proposal proposal : waiting) {
+        proposals.expire(nowNs, protocolNowNs, queued, appended);
+        for (Proposal proposal : queued) {
             services.fail(proposal, timeoutError(Outcome.NOT_APPLIED));
         }
         List<ReadRequest> lateReads = new ArrayList<>(0);
@@ -587,10 +635,19 @@ final class PendingRequests {
         lookups.removeIf(LookupTask::isDone);
         lookups.forEach(lookup -> lookup.collectLate(nowNs, lateReads));
         passSlowLookups(nowNs);
+        for (ReadRequest read : lateReads) { // these have their read index, so they have met no outage
+            services.fail(
+                    read,
+                    read.hasWaited() ? WaitingQueries.stillWaiting(key.groupId()) : timeoutError(Outcome.NOT_APPLIED));
+        }
+        lateReads.clear();
         reads.expire(nowNs, lateReads);
         indexedReads.expire(nowNs, lateReads);
         if (!lateReads.isEmpty()) {
             failReads(lateReads, timeoutError(Outcome.NOT_APPLIED));
+        }
+        if (waiting != null) {
+            waiting.expire(nowNs);
         }
         changes.checkDeadlines(nowNs);
         long askedBeforeNs = protocolNowNs - READ_RETRY_NS;
@@ -667,6 +724,7 @@ final class PendingRequests {
         awaitingReady.clear();
         all.addAll(reads.takeAll());
         all.addAll(indexedReads.take(Long.MAX_VALUE));
+        all.addAll(takeWaiting(_ -> true));
         all.addAll(changes.takeUnstarted());
         changes.retryProposals();
         return all;
@@ -679,6 +737,7 @@ final class PendingRequests {
         failAllAppended(cause);
         failReads(reads.takeAll(), cause);
         failReads(indexedReads.take(Long.MAX_VALUE), cause);
+        failReads(takeWaiting(_ -> true), cause);
         feed.takeLookups(cause).forEach(lookup -> abandon(lookup, cause));
         feed.handOverDeadlines(lookups);
         awaitingReady.forEach(request -> services.fail(request, cause));

@@ -308,6 +308,11 @@ public final class Replica extends Scheduled {
         requests().add(read);
     }
 
+    /** Keeps a read whose lookup has signalled "not yet". Returns false if it must find another replica or leader. */
+    public boolean onNotYet(ReadRequest read) {
+        return isActive() && !isInstalling() && requests().tryKeepWaiting(read);
+    }
+
     public void awaitReady(ReadyRequest request) {
         requests().add(request);
     }
@@ -588,6 +593,9 @@ public final class Replica extends Scheduled {
             requests().onLeadershipLost(transferred);
         } else if (role == RoleKind.LEADER) {
             hosts = hosts.withoutOverrides(); // a leader's own log decides the ids
+        }
+        if (requests != null) {
+            requests.releaseStrandedQueries();
         }
         lastRole = role;
         feed.onLeadership();

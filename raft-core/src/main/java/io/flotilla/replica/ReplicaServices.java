@@ -14,8 +14,7 @@ import io.flotilla.request.TransferRequest;
 import org.jspecify.annotations.Nullable;
 
 /** The services that a step worker offers to its replicas. Called on that worker's thread, within an iteration. */
-public interface ReplicaServices extends Responder {
-    HostResources host();
+public interface ReplicaServices extends LookupServices {
 
     PeerStatus peers();
 
@@ -83,9 +82,6 @@ public interface ReplicaServices extends Responder {
 
     /** When the iteration began, on the real clock. */
     long nowNs();
-
-    /** Reads the real monotonic clock. */
-    long clockNs();
 
     /** Takes a turn for a ReadIndex request or quorum confirmation; false if it must wait for a congested link. */
     boolean tryTakeReadTurn(Replica replica, boolean isRepeat);

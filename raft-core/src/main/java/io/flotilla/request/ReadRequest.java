@@ -3,7 +3,7 @@ package io.flotilla.request;
 import org.jspecify.annotations.Nullable;
 
 /** A read from the local state machine. */
-public final class ReadRequest extends TimedRequest<@Nullable Object> {
+public class ReadRequest extends TimedRequest<@Nullable Object> {
     /** A query that is answered with null instead of being passed to the state machine. */
     public static final Object BARRIER = new Object();
 
@@ -15,6 +15,11 @@ public final class ReadRequest extends TimedRequest<@Nullable Object> {
     private final Object query;
     private final long index;
     private boolean needsLeader;
+
+    /** The applied index before the last lookup that signalled "not yet"; negative if none has. */
+    private volatile long seenIndex = -1;
+    /** Null if any entry may change the answer. Written under this object's lock. */
+    private volatile @Nullable AwaitedChange awaitedChange;
 
     public ReadRequest(long groupId, Object query, long timeoutNs) {
         this(groupId, query, READ_INDEX, timeoutNs);
@@ -34,6 +39,38 @@ public final class ReadRequest extends TimedRequest<@Nullable Object> {
     /** See {@link #requireLeader}. */
     public boolean needsLeader() {
         return needsLeader;
+    }
+
+    /** Whether a lookup has signalled "not yet". Thread safe. */
+    public final boolean hasWaited() {
+        return seenIndex >= 0;
+    }
+
+    /** Valid if the read {@link #hasWaited}. */
+    public final long seenIndex() {
+        return seenIndex;
+    }
+
+    public final void setSeenIndex(long index) {
+        seenIndex = index;
+    }
+
+    /** Takes ownership of {@code change}, and releases the earlier one. A read that has ended keeps none. */
+    public final synchronized void setAwaitedChange(@Nullable AwaitedChange change) {
+        AwaitedChange earlier = awaitedChange;
+        awaitedChange = change;
+        if (earlier != null) {
+            earlier.release();
+        }
+        if (change != null && isDone()) {
+            setAwaitedChange(null);
+        }
+    }
+
+    /** Whether a read that has waited must run again, once that index is applied. */
+    public final boolean mayHaveAnswerAt(long appliedIndex) {
+        AwaitedChange change = awaitedChange;
+        return appliedIndex > seenIndex && (change == null || change.mayHaveHappenedAfter(seenIndex));
     }
 
     public Object query() {

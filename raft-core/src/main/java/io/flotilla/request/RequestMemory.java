@@ -22,6 +22,7 @@ public final class RequestMemory {
     private final MemoryBudget probes;
     private final ResultBudget outgoingResults;
     private final ResultBudget incomingResults;
+    private final WaitingRoom waitingRoom;
     private final Clock clock;
     private final ProposalLimit hostCalls;
     private final ProposalLimit waitingCalls;
@@ -35,6 +36,7 @@ public final class RequestMemory {
         this.probes = new MemoryBudget(Math.max(1, limitBytes / 8));
         this.outgoingResults = new ResultBudget(limitBytes);
         this.incomingResults = new ResultBudget(limitBytes);
+        this.waitingRoom = new WaitingRoom(limitBytes);
         this.clock = clock;
         this.hostCalls = new ProposalLimit(MAX_REMOTE_BYTES, budget);
         this.waitingCalls = new ProposalLimit(limitBytes / 4, budget);
@@ -52,6 +54,11 @@ public final class RequestMemory {
     /** The limit for the results that are arriving in pieces. It is separate from the budget for requests. */
     public ResultBudget incomingResults() {
         return incomingResults;
+    }
+
+    /** The limits for the queries that wait for a change. They are separate from the budget for requests. */
+    public WaitingRoom waitingRoom() {
+        return waitingRoom;
     }
 
     /** The limit for host calls, and for administrative calls to a group that is at its own limit. */

@@ -61,7 +61,8 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>It has the checks and limits of a server's state machine. A command that would stop its group is undone, and its
- * future fails with {@link io.flotilla.statemachine.CommandFailedException}. Thread safe.
+ * future fails with {@link io.flotilla.statemachine.CommandFailedException}. A query that waits times out on
+ * the test's clock. Thread safe.
  */
 public final class InMemoryShards {
     private static final long GROUP = Shards.MAP_GROUP + 1;
@@ -96,6 +97,9 @@ public final class InMemoryShards {
         }
     }
 
+    @SuppressWarnings("ArrayRecordComponent") // instances are never compared
+    private record Waiter(byte[] query, long deadlineMs, CompletableFuture<Result> answer) {}
+
     private final PartitionMachine application;
     private final ShardMachine machine;
     private final Sender sender = this::send;
@@ -105,6 +109,7 @@ public final class InMemoryShards {
     private final ParkedMessages failedReturns = new ParkedMessages(() -> 0);
 
     private final List<AssertionError> failures = new ArrayList<>();
+    private final List<Waiter> waiters = new ArrayList<>();
 
     private int applicationVersion = Integer.MAX_VALUE;
     private long index;
@@ -191,12 +196,14 @@ public final class InMemoryShards {
                 machine.onTimer(nextEntry(new byte[0]), store);
                 return true;
             });
+            wakeWaiters();
             byte[] fire = Opcode.FIRE.writer().number(Preparer.MAX_TIMERS).toBytes();
             while (HiddenTotals.read(store).hasPassedTimers()) {
                 apply(fire);
             }
         }
         nowMs = endMs;
+        wakeWaiters();
     }
 
     /**
@@ -375,6 +382,10 @@ public final class InMemoryShards {
         try {
             PayloadChecks.check(application, ByteBuffer.wrap(request), command);
             Result result = command ? apply(request) : lookUp(request);
+            if (Envelope.isNotYet(result.data())) {
+                waiters.add(new Waiter(request, nowMs + timeoutMs, new CompletableFuture<>()));
+                return waiters.getLast().answer;
+            }
             return CompletableFuture.completedFuture(new Result(result.value(), Envelope.open(result.data())));
         } catch (RuntimeException e) {
             return CompletableFuture.failedFuture(e);
@@ -386,7 +397,27 @@ public final class InMemoryShards {
         if (machine.preparesCommands()) {
             lookUp(batch);
         }
-        return store.atomically(() -> machine.update(nextEntry(batch.result()), store));
+        Result result = store.atomically(() -> machine.update(nextEntry(batch.result()), store));
+        wakeWaiters();
+        return result;
+    }
+
+    private void wakeWaiters() {
+        for (Waiter waiter : List.copyOf(waiters)) {
+            try {
+                if (waiter.deadlineMs <= nowMs) {
+                    throw new FlotillaException.StillWaiting("the query had no answer yet at its deadline");
+                }
+                byte[] data =
+                        waiter.answer.isDone() ? null : lookUp(waiter.query).data();
+                if (!Envelope.isNotYet(data)) {
+                    waiter.answer.complete(new Result(0, Envelope.open(data)));
+                }
+            } catch (RuntimeException e) {
+                waiter.answer.completeExceptionally(e);
+            }
+        }
+        waiters.removeIf(waiter -> waiter.answer.isDone());
     }
 
     private Result lookUp(Object query) {

@@ -22,6 +22,7 @@ public final class ForwardedFailure {
     private static final int TOO_BIG = 14;
     private static final int PERMISSION_DENIED = 15;
     private static final int UNKNOWN_GROUP = 16;
+    private static final int STILL_WAITING = 17;
 
     private ForwardedFailure() {}
 
@@ -49,6 +50,8 @@ public final class ForwardedFailure {
             return NO_LEADER;
         } else if (failure instanceof FlotillaException.Busy) {
             return BUSY;
+        } else if (failure instanceof FlotillaException.StillWaiting) {
+            return STILL_WAITING;
         } else if (failure instanceof FlotillaException.DeadlineExceeded) {
             return DEADLINE;
         } else if (failure instanceof FlotillaException.LeadershipLost) {
@@ -91,6 +94,7 @@ public final class ForwardedFailure {
             case NO_LEADER -> new FlotillaException.NoLeader(groupId);
             case BUSY -> new FlotillaException.Busy(message);
             case DEADLINE -> new FlotillaException.DeadlineExceeded(outcome, message);
+            case STILL_WAITING -> new FlotillaException.StillWaiting(message);
             case LEADERSHIP_LOST -> new FlotillaException.LeadershipLost(outcome, message);
             case STOPPED -> new FlotillaException.Stopped(outcome, message);
             case INVALID -> new FlotillaException.InvalidRequest(message);

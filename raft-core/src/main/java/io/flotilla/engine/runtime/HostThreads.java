@@ -182,16 +182,14 @@ public final class HostThreads {
     /**
      * Waits for a future of this engine. Blocks; not for engine threads.
      *
-     * @throws FlotillaException the failure of the future, or {@code DeadlineExceeded} after a timeout or an
-     *     interrupt; the interrupt flag stays set
+     * @throws FlotillaException the failure of the future, {@code DeadlineExceeded} after a timeout, or {@code Stopped}
+     *     after an interrupt, whose flag stays set
      */
     public <T> T await(CompletableFuture<T> answer, Duration timeout) {
         if (!runner.await(answer, timeout.toMillis())) {
-            throw new FlotillaException.DeadlineExceeded(
-                    Outcome.UNKNOWN,
-                    Thread.currentThread().isInterrupted()
-                            ? "the calling thread was interrupted"
-                            : "timed out after " + timeout);
+            throw Thread.currentThread().isInterrupted()
+                    ? new FlotillaException.Stopped(Outcome.UNKNOWN, "the calling thread was interrupted")
+                    : new FlotillaException.DeadlineExceeded(Outcome.UNKNOWN, "timed out after " + timeout);
         }
         try {
             return answer.join();

@@ -5,6 +5,8 @@ import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.model.LogWrite;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.request.ReadRequest;
+import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.spi.LogSize;
 import io.flotilla.spi.WriteBatch;
 import java.util.List;
@@ -74,6 +76,9 @@ public sealed interface Control {
 
     /** Reports that a subscriber has begun to wait for a replica, which must then not defer its apply. */
     record Subscribed(long groupId) implements Control {}
+
+    /** Returns a read whose lookup has signalled "not yet" to its replica, which may have stopped since. */
+    record Wait(ReplicaMachine machine, ReadRequest read) implements Control {}
 
     /** Ends a drain. */
     record Undrain() implements Control {}

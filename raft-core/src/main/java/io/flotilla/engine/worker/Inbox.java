@@ -200,6 +200,8 @@ public final class Inbox {
                     save.durable().completeExceptionally(cause);
                 } else if (control instanceof Control.Drain drain) {
                     drain.done().completeExceptionally(cause);
+                } else if (control instanceof Control.Wait wait) {
+                    wait.read().completeExceptionally(cause);
                 } else if (control instanceof Control.Delete delete) {
                     delete.done().completeExceptionally(cause);
                 }

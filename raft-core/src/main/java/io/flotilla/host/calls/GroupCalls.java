@@ -55,7 +55,10 @@ public final class GroupCalls implements SessionOpener {
         if (index < 0 && query instanceof byte[] bytes && !requests.hasData(groupId)) {
             return readOnLeader(groupId, bytes, index == ReadRequest.LEASE, timeout);
         }
-        ReadRequest read = new ReadRequest(groupId, query, index, Request.timeoutNs(timeout));
+        long timeoutNs = Request.timeoutNs(timeout);
+        ReadRequest read = index < 0 && query instanceof byte[] bytes
+                ? new LocalRead(this, requests, groupId, bytes, index, timeoutNs)
+                : new ReadRequest(groupId, query, index, timeoutNs);
         requests.metrics().countWhenDone(HostMetrics.Operation.READ, read);
         return requests.submit(read);
     }

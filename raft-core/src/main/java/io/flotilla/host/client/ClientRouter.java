@@ -130,7 +130,9 @@ final class ClientRouter implements ServerConnection.Events {
                     return;
                 }
                 routes.forgetLeader(route, call);
-            } else if (route != null && RetryRules.isTransientAfterUnknown(failure)) {
+            } else if (route != null
+                    && RetryRules.isTransientAfterUnknown(failure)
+                    && !(failure instanceof FlotillaException.StillWaiting)) {
                 // The leader may only be overloaded, but a server that no longer leads can give the same answer.
                 routes.refreshFor(route, call);
             }
@@ -382,7 +384,10 @@ final class ClientRouter implements ServerConnection.Events {
             }
         }
         checked.forEach((route, reads) -> {
-            routes.refresh(route);
+            // A leader names itself without waking its group, which any other server would do.
+            if (reads.stream().anyMatch(read -> read.unansweredLookups > 1)) {
+                routes.refresh(route);
+            }
             calls.ask(
                     connection,
                     ClientServices.LEADER,

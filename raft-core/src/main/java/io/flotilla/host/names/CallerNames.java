@@ -102,12 +102,18 @@ public final class CallerNames implements NamedGroups {
 
     @Override
     public CompletableFuture<ProposalResult> propose(String name, byte[] command, Duration timeout) {
-        return catchIntoFuture(() -> routes.call(name, copyOf(command), true, timeout, proposer));
+        return call(name, command, true, timeout, proposer);
     }
 
     @Override
     public CompletableFuture<byte @Nullable []> query(String name, byte[] query, Duration timeout) {
-        return catchIntoFuture(() -> routes.call(name, copyOf(query), false, timeout, reader));
+        return call(name, query, false, timeout, reader);
+    }
+
+    /** Sends any call as {@link #propose} or {@link #query} would.  */
+    public <T extends @Nullable Object> CompletableFuture<T> call(
+            String name, byte[] payload, boolean isCommand, Duration timeout, Sender<T> sender) {
+        return catchIntoFuture(() -> routes.call(name, copyOf(payload), isCommand, timeout, sender));
     }
 
     private byte[] copyOf(byte[] payload) {

@@ -109,7 +109,7 @@ public final class PeerProbe {
                     "cannot dial the peers of " + host.config.hostId() + ": " + e.getMessage(), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new FlotillaException.DeadlineExceeded(Outcome.NOT_APPLIED, "the calling thread was interrupted");
+            throw new FlotillaException.Stopped(Outcome.NOT_APPLIED, "the calling thread was interrupted");
         } finally {
             rounds.forEach(round -> round.transport.close());
         }

@@ -44,6 +44,9 @@ public final class Router implements Sender {
     /** A command that has reached no leader by then is routed again. A session's attempt is a little longer. */
     private static final long FIRST_LEADER_TIMEOUT_MS = 1_800;
 
+    /** A query that waits is routed again this often, in case its group has gone. */
+    private static final long MAX_WAIT_MS = 30_000;
+
     private static final long MAX_PAUSE_MS = 50;
     /** Every so many questions go to the map, whatever the groups suggest. */
     private static final int HOPS_PER_MAP = 8;
@@ -385,12 +388,33 @@ public final class Router implements Sender {
             }
         }
 
-        private void read(long group, Duration left) {
+        private CompletableFuture<byte @Nullable []> query(long group, byte[] query, Duration left) {
             CompletableFuture<byte @Nullable []> answer = isRefusedQuery && caller instanceof NodeHost host
                     ? CancellingFuture.<@Nullable Object, byte @Nullable []>map(
-                            host.reads().onLeader(group, request, left), byte[].class::cast)
-                    : caller.query(group, request, left);
+                            host.reads().onLeader(group, query, left), byte[].class::cast)
+                    : caller.query(group, query, left);
             result.setStep(answer);
+            return answer;
+        }
+
+        /** Repeats a query that has no answer yet, and lets it wait in its group. That casts no doubt on the route. */
+        private void waitIn(long group) {
+            long leftMs = Math.max(1, deadlineMs - scheduler.nowMs());
+
+            Duration timeout = Duration.ofMillis(leftMs > 2 * MAX_WAIT_MS ? MAX_WAIT_MS : leftMs);
+            var _ = query(group, Envelope.waiting(request), timeout).whenComplete((data, failure) -> {
+                if (failure == null || !(Failures.cause(failure) instanceof FlotillaException.StillWaiting)) {
+                    onAnswer(group, 0, data, failure);
+                } else if (timeout.toMillis() < leftMs) {
+                    waitIn(group);
+                } else {
+                    fail(Failures.cause(failure));
+                }
+            });
+        }
+
+        private void read(long group, Duration left) {
+            CompletableFuture<byte @Nullable []> answer = query(group, request, left);
             Attempt attempt = begin(hash, group, owner -> {
                 answer.cancel(false);
                 await(owner, null);
@@ -479,6 +503,8 @@ public final class Router implements Sender {
         private void onAnswer(long group, long value, byte @Nullable [] data, @Nullable Throwable failure) {
             if (failure != null) {
                 onFailure(group, Failures.cause(failure));
+            } else if (Envelope.isNotYet(data)) {
+                waitIn(group);
             } else if (Envelope.isRefusal(data)) {
                 isRefusedQuery = !command;
                 await(

@@ -25,6 +25,10 @@ public final class Envelope {
     private static final byte REUSED_ID = 4;
     private static final byte REJECTED = 5;
     private static final byte FAILED = 6;
+    private static final byte NOT_YET = 7;
+    /** In a query, this takes the place of the repair count. */
+    private static final byte MAY_WAIT = 1;
+
     private static final Pattern REJECTION = Pattern.compile("([A-Za-z0-9._-]{1,64})(?:: (.*))?", Pattern.DOTALL);
     private static final String REUSED_ID_MESSAGE =
             "this key has applied another command under the same request id, and that stays applied;"
@@ -68,6 +72,17 @@ public final class Envelope {
         user[2 + Byte.toUnsignedInt(user[1])] = (byte) repairs;
     }
 
+    /** Returns a copy of a query from {@link #user} that waits, where the original gets {@link #notYet}. */
+    public static byte[] waiting(byte[] user) {
+        byte[] copy = user.clone();
+        setRepairs(copy, MAY_WAIT);
+        return copy;
+    }
+
+    public static boolean mayWait(Header query) {
+        return query.repairs() == MAY_WAIT;
+    }
+
     /** What follows {@link Opcode#USER} or {@link Opcode#EXTENDED}, up to the payload. */
     @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     public record Header(
@@ -101,6 +116,15 @@ public final class Envelope {
     /** The group does not serve the key, or cannot do the step. Nothing has changed. */
     public static byte[] refusal() {
         return new byte[] {REFUSED};
+    }
+
+    /** The query would have to wait. Its router thus learns that a late answer is no outage, and asks again. */
+    public static byte[] notYet() {
+        return marked(NOT_YET, "the query has no answer yet; upgrade the client to let it wait".getBytes(UTF_8));
+    }
+
+    public static boolean isNotYet(byte @Nullable [] answer) {
+        return answer != null && answer.length > 0 && answer[0] == NOT_YET;
     }
 
     public static byte[] error(String message) {

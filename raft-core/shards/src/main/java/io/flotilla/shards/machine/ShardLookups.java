@@ -35,6 +35,7 @@ import io.flotilla.shards.recording.LeaderMachine;
 import io.flotilla.shards.search.KeyScans;
 import io.flotilla.shards.search.OrderedScan;
 import io.flotilla.shards.search.PageLookups;
+import io.flotilla.statemachine.NotYet;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -172,7 +173,8 @@ final class ShardLookups {
     }
 
     private byte @Nullable [] lookUpPartition(Wire.Reader in, ReadView store) throws Exception {
-        byte[] key = Envelope.readHeader(Opcode.USER, in).key();
+        Envelope.Header header = Envelope.readHeader(Opcode.USER, in);
+        byte[] key = header.key();
         long hash = RowKeys.hash(key);
         if (!serves(store, hash)) {
             return Envelope.refusal();
@@ -180,6 +182,11 @@ final class ShardLookups {
         PartitionView partition = new PartitionView(store, RowKeys.prefix(hash, key));
         try {
             return Envelope.answer(queries.lookUp(in.rest(), partition));
+        } catch (NotYet signal) {
+            if (Envelope.mayWait(header)) {
+                throw machine.watches.watch(hash);
+            }
+            return Envelope.notYet();
         } catch (FlotillaException.Rejected | FlotillaException.Unsupported | OutsideLimits e) {
             if (!hasEntities) {
                 throw e;

@@ -3,6 +3,7 @@ package io.flotilla.shards.partition;
 import io.flotilla.rocksdb.WriteView;
 import io.flotilla.shards.format.RowKeys;
 import java.util.List;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,9 +23,12 @@ public final class MeasuredWrites implements WriteView {
 
     private final WriteView store;
     private final Listener listener;
+    private final LongConsumer onChange;
     private long bytes;
 
-    public MeasuredWrites(WriteView store, Listener listener) {
+    /** @param onChange gets the hash of each row of a partition that is written or deleted */
+    public MeasuredWrites(WriteView store, Listener listener, LongConsumer onChange) {
+        this.onChange = onChange;
         this.store = store;
         this.listener = listener;
     }
@@ -42,6 +46,7 @@ public final class MeasuredWrites implements WriteView {
     @Override
     public void put(byte[] key, byte[] value) {
         store.put(key, value);
+        noteChange(key);
         bytes += (long) ROW_OVERHEAD_BYTES + key.length + value.length;
         if (RowKeys.hasHash(key)) {
             listener.onWrite(RowKeys.hashOf(key), (long) key.length + value.length);
@@ -51,14 +56,22 @@ public final class MeasuredWrites implements WriteView {
     @Override
     public void delete(byte[] key) {
         store.delete(key);
+        noteChange(key);
         bytes += (long) ROW_OVERHEAD_BYTES + key.length;
     }
 
     @Override
     public int deleteRange(byte[] from, byte @Nullable [] to, int limit) {
         int rows = store.deleteRange(from, to, limit);
+        noteChange(from);
         bytes += (long) rows * (ROW_OVERHEAD_BYTES + from.length);
         return rows;
+    }
+
+    private void noteChange(byte[] key) {
+        if (RowKeys.hasHash(key)) {
+            onChange.accept(RowKeys.hashOf(key));
+        }
     }
 
     @Override

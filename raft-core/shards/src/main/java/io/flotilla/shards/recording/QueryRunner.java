@@ -6,6 +6,7 @@ import io.flotilla.shards.partition.MustWait;
 import io.flotilla.shards.partition.OutsideLimits;
 import io.flotilla.shards.partition.PartitionView;
 import io.flotilla.shards.partition.Queries;
+import io.flotilla.statemachine.NotYet;
 import io.flotilla.statemachine.StopSignal;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -52,7 +53,7 @@ public final class QueryRunner implements Queries {
             byte[] answer = application.lookup(query, partition.in(view));
             requireAnswerable(thread);
             return answer;
-        } catch (FlotillaException.Rejected | FlotillaException.Unsupported | OutsideLimits e) {
+        } catch (FlotillaException.Rejected | FlotillaException.Unsupported | OutsideLimits | NotYet e) {
             requireAnswerable(thread);
             throw e;
         } catch (Exception | Error e) {

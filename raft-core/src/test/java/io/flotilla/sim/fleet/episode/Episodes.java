@@ -38,6 +38,7 @@ public final class Episodes {
             new Row(8, 3, single("a stalled client", StalledClient::run)),
             new Row(4, 3, single("slow lookups", SlowLookups::run)),
             new Row(4, 0, single("ordered writes", OrderedWrites::run)),
+            new Row(4, 1, List.of(new Entry("episode with waiting queries", Waiters::run))),
             new Row(4, 2, single("expiring sessions", ExpiringSessions::run)),
             new Row(16, 4, single("an outage on thin links", ThinLinkOutage::run)),
             new Row(8, 5, kinds(IncompleteBatches.Kind.values(), IncompleteBatches::run)),
