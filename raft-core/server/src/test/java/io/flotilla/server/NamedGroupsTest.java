@@ -1,5 +1,6 @@
 package io.flotilla.server;
 
+import static io.flotilla.Blocking.await;
 import static io.flotilla.server.TestCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -37,17 +38,17 @@ class NamedGroupsTest {
 
     @Test
     @Tag("slow")
-    void callsOfTheManual() {
+    void callsOfTheManual() throws InterruptedException {
         try (TestCluster cluster = new TestCluster(root, "tenants").startReady("a")) {
             ClusterClient client = cluster.client();
             NamedGroups tenants = NamedGroups.of(client);
-            long id = tenants.create("acme", timeout).join();
-            tenants.propose("acme", command, timeout).join(); // at most once
-            byte[] rows = tenants.query("acme", query, timeout).join();
-            tenants.export("acme", file, timeout).join();
-            tenants.restore("copy", file, timeout).join(); // the name must be free
-            tenants.replace("acme", id, file, timeout).join(); // the id is from create, list or idOf
-            tenants.destroy("acme", timeout).join();
+            long id = await(tenants.create("acme", timeout));
+            await(tenants.propose("acme", command, timeout)); // at most once
+            byte[] rows = await(tenants.query("acme", query, timeout));
+            await(tenants.export("acme", file, timeout));
+            await(tenants.restore("copy", file, timeout)); // the name must be free
+            await(tenants.replace("acme", id, file, timeout)); // the id is from create, list or idOf
+            await(tenants.destroy("acme", timeout));
 
             assertThat(rows).endsWith((byte) 1);
             assertThat(count(tenants, "copy")).isEqualTo(1);

@@ -1,5 +1,7 @@
 package io.flotilla.example.counters;
 
+import static io.flotilla.Blocking.await;
+
 import io.flotilla.ClusterClient;
 import io.flotilla.shards.Shards;
 import io.flotilla.transport.ClientEnvironment;
@@ -12,16 +14,16 @@ import java.util.List;
 public final class Count {
     private Count() {}
 
-    public static void main(String[] args) {
+    public static void main(String[] args) throws InterruptedException {
         Duration timeout = Duration.ofSeconds(30);
         try (var client = ClusterClient.connect(ClientEnvironment.load().build())) {
             Shards counters = Shards.of(client);
             for (String name : List.of(args).subList(1, args.length)) {
                 byte[] key = name.getBytes(StandardCharsets.UTF_8);
                 if (args[0].equals("add")) {
-                    counters.propose(key, new byte[0], timeout).join(); // exactly once
+                    await(counters.propose(key, new byte[0], timeout)); // exactly once
                 }
-                byte[] count = counters.read(key, new byte[0], timeout).join(); // linearizable
+                byte[] count = await(counters.read(key, new byte[0], timeout)); // linearizable
                 System.out.println(name + " " + ByteBuffer.wrap(count).getLong());
             }
         }

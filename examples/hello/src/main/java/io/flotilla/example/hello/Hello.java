@@ -1,5 +1,7 @@
 package io.flotilla.example.hello;
 
+import static io.flotilla.Blocking.await;
+
 import io.flotilla.NodeHost;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
@@ -19,21 +21,20 @@ public final class Hello {
     private Hello() {}
 
     /** The only argument is a directory for the three logs. */
-    public static void main(String[] args) {
+    public static void main(String[] args) throws InterruptedException {
         var addresses = Map.of("a", "127.0.0.1:7101", "b", "127.0.0.1:7102", "c", "127.0.0.1:7103");
         System.out.println(run(Path.of(args.length > 0 ? args[0] : "target/hello"), addresses));
     }
 
     /** Here the three are in one JVM; in production each is a process of its own. */
-    static String run(Path directory, Map<String, String> addresses) {
+    static String run(Path directory, Map<String, String> addresses) throws InterruptedException {
         try (NodeHost a = start(1, directory.resolve("a"), addresses);
                 NodeHost b = start(2, directory.resolve("b"), addresses);
                 NodeHost c = start(3, directory.resolve("c"), addresses)) {
-            a.ready(1, TIMEOUT).join();
-            c.ready(1, TIMEOUT).join();
-            a.propose(1, "hello, world".getBytes(StandardCharsets.UTF_8), TIMEOUT)
-                    .join();
-            return (String) c.read(1, "latest", TIMEOUT).join();
+            await(a.ready(1, TIMEOUT));
+            await(c.ready(1, TIMEOUT));
+            await(a.propose(1, "hello, world".getBytes(StandardCharsets.UTF_8), TIMEOUT));
+            return (String) await(c.read(1, "latest", TIMEOUT));
         }
     }
 

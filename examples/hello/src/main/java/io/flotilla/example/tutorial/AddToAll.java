@@ -1,5 +1,7 @@
 package io.flotilla.example.tutorial;
 
+import static io.flotilla.Blocking.await;
+
 import io.flotilla.NodeHost;
 import java.time.Duration;
 import java.util.List;
@@ -16,7 +18,7 @@ public final class AddToAll {
     private AddToAll() {}
 
     /** Keeps its data under {@code data} in the working directory. */
-    public static void main(String[] args) {
+    public static void main(String[] args) throws InterruptedException {
         try (NodeHost a = start("a");
                 NodeHost b = start("b");
                 NodeHost c = start("c");
@@ -28,7 +30,7 @@ public final class AddToAll {
                 NodeHost b = start("b");
                 NodeHost d = start("d")) {
             forAllGroups(group -> a.propose(group, new byte[] {1}, TIMEOUT));
-            var members = a.groups().membership(GROUPS, TIMEOUT).join().membership();
+            var members = await(a.groups().membership(GROUPS, TIMEOUT)).membership();
             System.out.println("voters after the restart: " + members.voters().values());
         }
     }
@@ -40,8 +42,10 @@ public final class AddToAll {
         return host;
     }
 
-    private static void forAllGroups(LongFunction<CompletableFuture<?>> call) {
+    private static void forAllGroups(LongFunction<CompletableFuture<?>> call) throws InterruptedException {
         var calls = LongStream.rangeClosed(1, GROUPS).mapToObj(call).toList();
-        calls.forEach(CompletableFuture::join);
+        for (var each : calls) {
+            await(each);
+        }
     }
 }

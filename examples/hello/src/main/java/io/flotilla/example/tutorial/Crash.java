@@ -1,5 +1,7 @@
 package io.flotilla.example.tutorial;
 
+import static io.flotilla.Blocking.await;
+
 import io.flotilla.NodeHost;
 import java.time.Duration;
 import java.util.List;
@@ -11,13 +13,15 @@ public final class Crash {
     private Crash() {}
 
     /** Keeps its data under {@code data} in the working directory. */
-    public static void main(String[] args) {
+    public static void main(String[] args) throws InterruptedException {
         NodeHost a = Hosts.startMember("a", 1);
         NodeHost b = Hosts.startMember("b", 2);
         NodeHost c = Hosts.startMember("c", 3);
-        List.of(a, b, c).forEach(host -> host.ready(1, TIMEOUT).join());
-        a.propose(1, new byte[] {5}, TIMEOUT).join();
-        System.out.println("total on c: " + c.read(1, "total", TIMEOUT).join());
+        for (NodeHost host : List.of(a, b, c)) {
+            await(host.ready(1, TIMEOUT));
+        }
+        await(a.propose(1, new byte[] {5}, TIMEOUT));
+        System.out.println("total on c: " + await(c.read(1, "total", TIMEOUT)));
 
         Runtime.getRuntime().halt(0);
     }

@@ -1,5 +1,7 @@
 package io.flotilla.example.tutorial;
 
+import static io.flotilla.Blocking.await;
+
 import io.flotilla.NodeHost;
 import io.flotilla.placement.ClusterView;
 import io.flotilla.placement.Placement;
@@ -28,26 +30,26 @@ public final class Grow {
         return new PlacementConfig.Host(Hosts.address(id), "zone-" + id, /* leaving= */ false);
     }
 
-    private static void createGroups(NodeHost a) {
-        if (a.placement().read(TIMEOUT).join() == null) {
+    private static void createGroups(NodeHost a) throws InterruptedException {
+        if (await(a.placement().read(TIMEOUT)) == null) {
             var hosts = Map.of("a", entry("a"), "b", entry("b"), "c", entry("c"));
-            a.placement().update(PlacementConfig.ofRegistry(3, hosts), TIMEOUT).join();
+            await(a.placement().update(PlacementConfig.ofRegistry(3, hosts), TIMEOUT));
         }
         for (long group = 1; group <= 12; group++) {
-            a.groups().create(group, TIMEOUT).join();
-            a.propose(group, new byte[] {1}, TIMEOUT).join();
+            await(a.groups().create(group, TIMEOUT));
+            await(a.propose(group, new byte[] {1}, TIMEOUT));
         }
-        System.out.println("groups: " + a.groups().list(TIMEOUT).join().size());
+        System.out.println("groups: " + await(a.groups().list(TIMEOUT)).size());
     }
 
     private static void addHost(NodeHost a) throws InterruptedException {
         try (NodeHost d = Hosts.startWithPlacement("d")) {
-            var config = Objects.requireNonNull(a.placement().read(TIMEOUT).join());
-            a.placement().update(config.withHost("d", entry("d")), TIMEOUT).join();
-            while (groupsOn("d", a.placement().observe(TIMEOUT).join()) < 9) {
+            var config = Objects.requireNonNull(await(a.placement().read(TIMEOUT)));
+            await(a.placement().update(config.withHost("d", entry("d")), TIMEOUT));
+            while (groupsOn("d", await(a.placement().observe(TIMEOUT))) < 9) {
                 Thread.sleep(200);
             }
-            var result = d.propose(12, new byte[] {1}, TIMEOUT).join();
+            var result = await(d.propose(12, new byte[] {1}, TIMEOUT));
             System.out.println("total of group 12, through d: " + result.value());
         }
     }

@@ -1,11 +1,13 @@
 package io.flotilla.example.tutorial;
 
+import static io.flotilla.Blocking.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.NodeHost;
 import io.flotilla.placement.PlacementConfig;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -20,7 +22,7 @@ public final class OnDisk {
     private OnDisk() {}
 
     /** Keeps its data under {@code data} in the working directory. */
-    public static void main(String[] args) {
+    public static void main(String[] args) throws InterruptedException {
         try (DiskHost a = DiskHost.start("a");
                 DiskHost b = DiskHost.start("b");
                 DiskHost c = DiskHost.start("c")) {
@@ -37,17 +39,19 @@ public final class OnDisk {
         }
     }
 
-    private static void configure(NodeHost host) {
-        if (host.placement().read(TIMEOUT).join() == null) {
+    private static void configure(NodeHost host) throws InterruptedException {
+        if (await(host.placement().read(TIMEOUT)) == null) {
             var hosts = Map.of("a", Grow.entry("a"), "b", Grow.entry("b"), "c", Grow.entry("c"));
-            host.placement()
-                    .update(PlacementConfig.ofRegistry(3, hosts), TIMEOUT)
-                    .join();
+            await(host.placement().update(PlacementConfig.ofRegistry(3, hosts), TIMEOUT));
         }
     }
 
-    private static <T> List<T> forAllGroups(LongFunction<CompletableFuture<T>> call) {
+    private static <T> List<T> forAllGroups(LongFunction<CompletableFuture<T>> call) throws InterruptedException {
         var calls = LongStream.rangeClosed(1, GROUPS).mapToObj(call).toList();
-        return calls.stream().map(CompletableFuture::join).toList();
+        List<T> results = new ArrayList<>();
+        for (var each : calls) {
+            results.add(await(each));
+        }
+        return results;
     }
 }

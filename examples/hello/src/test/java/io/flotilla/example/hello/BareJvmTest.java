@@ -59,7 +59,7 @@ class BareJvmTest {
     }
 
     /** Runs the example, and prints its result or its error. */
-    public static void main(String[] arguments) throws IOException {
+    public static void main(String[] arguments) throws IOException, InterruptedException {
         try {
             System.out.print(Hello.run(Path.of(arguments[0]), HelloTest.freeAddresses()));
         } catch (FlotillaException e) {

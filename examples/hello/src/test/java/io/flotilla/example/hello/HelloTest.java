@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class HelloTest {
     @Test
-    void aGreetingProposedOnOneHostIsReadOnAnother(@TempDir Path directory) throws IOException {
+    void aGreetingProposedOnOneHostIsReadOnAnother(@TempDir Path directory) throws Exception {
         Map<String, String> addresses = freeAddresses();
         assertThat(Hello.run(directory, addresses)).isEqualTo("hello, world");
         assertThat(Hello.run(directory, addresses))

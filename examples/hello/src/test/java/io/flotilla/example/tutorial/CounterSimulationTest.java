@@ -27,7 +27,7 @@ class CounterSimulationTest {
             var write = survivor.propose(1, new byte[] {1}, TIMEOUT);
             stage.crash("h" + id);
             assertThat(stage.runUntil(write::isDone, 30_000)).isTrue();
-            assertThat(write.join().value()).isEqualTo(id);
+            assertThat(write.resultNow().value()).isEqualTo(id);
             stage.start("h" + id).startReplica(1, Counter.FACTORY);
         }
     }

@@ -11,6 +11,7 @@ import io.flotilla.entities.Message;
 import io.flotilla.entities.Query;
 import io.flotilla.entities.View;
 import io.flotilla.shards.EventSink;
+import io.flotilla.statemachine.NotYet;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.function.Consumer;
@@ -46,6 +47,9 @@ public class Order extends Entity<Order.State> {
     public record Pay() implements Command<State> {}
 
     public record Get() implements Query<State> {}
+
+    /** Waits until the order is paid or has expired. */
+    public record Outcome() implements Query<State> {}
 
     record Expire() implements Message {}
 
@@ -87,6 +91,13 @@ public class Order extends Entity<Order.State> {
     @Nullable
     State on(Get get, View<State> order) {
         return order.exists() ? order.state() : null;
+    }
+
+    State on(Outcome outcome, View<State> order) {
+        if (!order.exists() || order.state().status == Status.UNPAID) {
+            throw NotYet.signal();
+        }
+        return order.state();
     }
 
     /** Passes each event on, as a line of text. */

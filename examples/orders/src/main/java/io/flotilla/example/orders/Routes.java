@@ -105,6 +105,16 @@ class Routes {
         return orders.call(id, requestId, new Order.Pay()).thenApply(Body::of);
     }
 
+    @GetMapping("/orders/{id}/payment")
+    CompletableFuture<Body> awaitPayment(@PathVariable String id) {
+        return orders.query(id, new Order.Outcome()).thenApply(Body::of);
+    }
+
+    @ExceptionHandler(FlotillaException.StillWaiting.class)
+    ResponseEntity<Body> stillUnpaid() {
+        return ResponseEntity.noContent().build();
+    }
+
     @GetMapping("/orders/{id}")
     CompletableFuture<ResponseEntity<Body>> order(@PathVariable String id) {
         return orders.query(id, new Order.Get())

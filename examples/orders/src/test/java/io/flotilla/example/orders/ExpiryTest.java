@@ -1,5 +1,6 @@
 package io.flotilla.example.orders;
 
+import static io.flotilla.Blocking.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.entities.EntityClient;
@@ -17,9 +18,10 @@ import org.springframework.beans.factory.annotation.Autowired;
 @FlotillaTest(properties = "orders.time-to-pay=5m")
 class ExpiryTest {
     @Test
-    void unpaidOrderExpires(@Autowired EntityClient<Order> orders, @Autowired TestClock clock) {
-        orders.call("a", new Place("ada", "tea", 2)).join();
+    void unpaidOrderExpires(@Autowired EntityClient<Order> orders, @Autowired TestClock clock)
+            throws InterruptedException {
+        await(orders.call("a", new Place("ada", "tea", 2)));
         clock.advance(Duration.ofMinutes(5));
-        assertThat(orders.query("a", new Get()).join().status()).isEqualTo(Status.EXPIRED);
+        assertThat(await(orders.query("a", new Get())).status()).isEqualTo(Status.EXPIRED);
     }
 }

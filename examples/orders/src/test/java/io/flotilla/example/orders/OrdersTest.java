@@ -1,5 +1,6 @@
 package io.flotilla.example.orders;
 
+import static io.flotilla.Blocking.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -58,13 +59,25 @@ class OrdersTest {
     }
 
     @Test
+    void callerWaitsForThePayment() throws InterruptedException {
+        var orders = EntityClient.of(InMemoryShards.of(SHOP).shards(), Order.class);
+        await(orders.call("a", new Place("ada", "tea", 2)));
+        var outcome = orders.query("a", new Order.Outcome());
+        assertThat(outcome).isNotDone();
+
+        await(orders.call("a", new Pay()));
+
+        assertThat(await(outcome).status()).isEqualTo(Status.PAID);
+    }
+
+    @Test
     void buildReadsTheDataOfEarlierBuilds() {
         EntitySchema.check(SHOP, Path.of("entities.schema"));
     }
 
     @Test
     @Tag("long")
-    void ordersSurviveAResizeAndTheLossOfAServer() {
+    void ordersSurviveAResizeAndTheLossOfAServer() throws InterruptedException {
         Set<String> feed = ConcurrentHashMap.newKeySet();
         try (var cluster = LocalCluster.start(
                 3,
@@ -99,10 +112,10 @@ class OrdersTest {
         assertThat(summary.timers()).isPositive();
     }
 
-    private static void placeTwenty(EntityClient<Order> orders) {
+    private static void placeTwenty(EntityClient<Order> orders) throws InterruptedException {
         for (int i = 0; i < 20; i++) {
             Place place = new Place(i % 2 == 0 ? "ada" : "bob", "tea", 1);
-            State order = orders.call("order-" + i, "request-" + i, place).join();
+            State order = await(orders.call("order-" + i, "request-" + i, place));
             assertThat(order.status()).isEqualTo(Status.UNPAID);
         }
     }

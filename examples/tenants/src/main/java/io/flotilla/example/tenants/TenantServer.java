@@ -11,7 +11,7 @@ public final class TenantServer {
     public static void main(String[] args) throws InterruptedException {
         var settings = ServerSettings.load(Path.of(args[0]), "TENANTS_");
         var factory = NotesDatabase.factory(settings.stateDirectory());
-        try (var server = ClusterServer.builder(settings, factory).start()) {
+        try (var server = ClusterServer.builder(settings, factory).groups(0).start()) {
             server.awaitShutdown();
         }
     }

@@ -26,6 +26,7 @@ final class HttpTour {
         String order = "{\"customer\":\"zoe\",\"item\":\"jam\",\"quantity\":2}";
         String placed = post("/orders/a", "k1", JSON, order, "UNPAID");
         post("/orders/a/payment", "k2", JSON, "", "\"PAID");
+        get("/orders/a/payment", "\"PAID");
         System.out.println("# A repeated request changes nothing, and gets its first answer, with the same date.");
         post("/orders/a", "k1", JSON, order, placed);
         post("/import", "k3", "application/x-ndjson", "{\"id\":\"b\",\"order\":" + order + "}", "\"placed\":1");

@@ -1,6 +1,9 @@
 package io.flotilla.integration.manual;
 
+import static io.flotilla.Blocking.await;
+
 import io.flotilla.ClusterClient;
+import io.flotilla.GroupClient;
 import io.flotilla.LogEntry;
 import io.flotilla.LogPosition;
 import io.flotilla.ReplicaResolver;
@@ -22,6 +25,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Flow;
+import org.jspecify.annotations.Nullable;
 
 /** The manual's blocks of code that no example has, so that they are compiled. */
 @SuppressWarnings({"MissingOverride", "UnusedVariable", "SameNameButDifferent"}) // the pages keep their code short
@@ -46,8 +50,8 @@ final class ManualBlocks {
                 .start();
     }
 
-    static void subscribe(ClusterClient client, Duration timeout) {
-        LogPosition from = client.endPosition(1, timeout).join(); // from now; or LogPosition.fromBytes(stored)
+    static void subscribe(ClusterClient client, Duration timeout) throws InterruptedException {
+        LogPosition from = await(client.endPosition(1, timeout)); // from now; or LogPosition.fromBytes(stored)
         client.subscribe(1, from).subscribe(new Flow.Subscriber<LogEntry>() {
             public void onSubscribe(Flow.Subscription subscription) {
                 subscription.request(Long.MAX_VALUE);
@@ -63,6 +67,23 @@ final class ManualBlocks {
 
             public void onComplete() {} // never called
         });
+    }
+
+    record Job() {}
+
+    record Pop() {}
+
+    record UntilNotEmpty() {}
+
+    record Head(@Nullable Job job) {}
+
+    static Job take(GroupClient<Pop, UntilNotEmpty, Head> queue, Duration timeout) throws InterruptedException {
+        Job job = null;
+        while (job == null) {
+            await(queue.read(new UntilNotEmpty(), timeout));
+            job = await(queue.propose(new Pop(), timeout)).result().job(); // null if another caller came first
+        }
+        return job;
     }
 
     static void retain(StateMachineFactory factory) {
