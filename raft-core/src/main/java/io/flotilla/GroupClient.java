@@ -91,11 +91,12 @@ public final class GroupClient<C, Q, R> {
     /**
      * Returns a client of whichever group has a name, without checking that there is one. Its commands and reads follow
      * the name as those of {@link NamedGroups} do. A session, a prepared command and a subscription stay with the group
-     * that the name had at their start.
+     * that the name had at their start. It refuses those of any other group than the name's
+     * present one.
      *
      * <p>An index or a term belongs to one group. So {@link #groupId}, {@link #proposeInTerm}, {@link #readAtIndex},
-     * {@link #staleRead} and {@link #positionAfter} fail with {@link FlotillaException.InvalidRequest}; use a client of
-     * the id from {@link NamedGroups#idOf} for them.
+     * {@link #staleRead}, {@link #prepare} and {@link #positionAfter} fail with {@link
+     * FlotillaException.InvalidRequest}; use a client of the id from {@link NamedGroups#idOf} for them.
      *
      * @throws FlotillaException.InvalidRequest if the name is invalid
      */
@@ -164,7 +165,8 @@ public final class GroupClient<C, Q, R> {
      * @return fails with {@link FlotillaException.InvalidRequest} if the session belongs to another group
      */
     public CompletableFuture<Applied<R>> propose(Session session, C command, Duration timeout) {
-        return call(() -> session.propose(encodeFor(session, command), timeout), this::decodeApplied);
+        return sendCommand(
+                command, timeout, onlyTo(session.groupId(), (_, bytes, left) -> session.propose(bytes, left)));
     }
 
     /**
@@ -173,7 +175,8 @@ public final class GroupClient<C, Q, R> {
      * @throws FlotillaException.InvalidRequest if the codec fails, or the session belongs to another group
      */
     public SessionCommand prepare(Session session, C command) {
-        return session.prepare(encodeFor(session, command));
+        requireGroup(session.groupId(), groupId());
+        return session.prepare(encode(codec.commands(), command));
     }
 
     /**
@@ -183,12 +186,8 @@ public final class GroupClient<C, Q, R> {
      * @return fails with {@link FlotillaException.InvalidRequest} if the command belongs to another group
      */
     public CompletableFuture<Applied<R>> submit(SessionCommand command, Duration timeout) {
-        return call(
-                () -> {
-                    requireGroup(command.groupId());
-                    return host.propose(command, timeout);
-                },
-                this::decodeApplied);
+        Sender<ProposalResult> sender = onlyTo(command.groupId(), (_, _, left) -> host.propose(command, left));
+        return call(() -> send(NO_PAYLOAD, true, timeout, sender), this::decodeApplied);
     }
 
     /** Performs a linearizable read; see {@link NodeHost#read}. */
@@ -306,15 +305,27 @@ public final class GroupClient<C, Q, R> {
         return target;
     }
 
-    private byte[] encodeFor(Session session, C command) {
-        requireGroup(session.groupId());
-        return encode(codec.commands(), command);
+    /** Refuses the call unless the session's group is that of this client. */
+    private Sender<ProposalResult> onlyTo(long sessionGroupId, Sender<ProposalResult> sender) {
+        return (id, payload, timeout) -> {
+            if (id == sessionGroupId) {
+                return sender.send(id, payload, timeout);
+            }
+            // The group that this caller remembers for the name may be outdated.
+            var present = name == null
+                    ? CompletableFuture.completedFuture(id)
+                    : NamedGroups.of(host).idOf(name, timeout);
+            return Futures.then(present, presentId -> {
+                requireGroup(sessionGroupId, presentId);
+                return sender.send(presentId, payload, timeout);
+            });
+        };
     }
 
-    private void requireGroup(long sessionGroupId) {
-        if (name == null ? sessionGroupId != groupId : !NamedGroups.isInRange(sessionGroupId)) {
-            throw new FlotillaException.InvalidRequest("the session belongs to group " + sessionGroupId + ", not to "
-                    + describeGroup() + "; use a client of that group");
+    private static void requireGroup(long sessionGroupId, long ownId) {
+        if (sessionGroupId != ownId) {
+            throw new FlotillaException.InvalidRequest("the session belongs to group " + sessionGroupId + ", not "
+                    + ownId + "; use a client of that group");
         }
     }
 

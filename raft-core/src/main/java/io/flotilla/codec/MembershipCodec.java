@@ -112,6 +112,7 @@ public final class MembershipCodec {
         return DECODED.get(ByteBuffer.wrap(bytes));
     }
 
+    @SuppressWarnings("ByteBufferBackingArray") // decode has wrapped the array
     private static Membership read(ByteBuffer bytes) {
         int length = bytes.capacity();
         try {

@@ -1,7 +1,7 @@
 package io.flotilla.replica;
 
 import io.flotilla.FlotillaException;
-import io.flotilla.request.AwaitedChange;
+import io.flotilla.model.internal.AwaitedChange;
 import io.flotilla.request.HeldWakes;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.request.WaitingRoom;

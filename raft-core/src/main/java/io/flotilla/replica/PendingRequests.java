@@ -23,7 +23,6 @@ import io.flotilla.rsm.UserExceptions;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -290,28 +289,12 @@ final class PendingRequests {
 
     /** Returns false if the read must find a leader. */
     boolean tryKeepWaiting(ReadRequest read) {
-        if (isStranded(read)) {
-            return false;
-        }
-        if (waiting == null) {
-            waiting = new WaitingQueries(handle, services, services.nowNs());
-        }
-        waiting.add(read, services.nowNs());
-        return true;
+        waiting = waiting != null ? waiting : new WaitingQueries(handle, raft, services, services.nowNs());
+        return waiting.tryAdd(read, services.nowNs());
     }
 
-    /** A replica without a leader learns of no change, so it cannot tell that a query still has no answer. */
-    private boolean isStranded(ReadRequest read) {
-        return read.needsLeader() ? raft.role() != RoleKind.LEADER : read.index() < 0 && raft.leaderId() == 0;
-    }
-
-    /** Called when the leader has changed. The router starts local reads again, and remote callers repeat theirs. */
-    void releaseStrandedQueries() {
-        failReads(takeWaiting(this::isStranded), new FlotillaException.NoLeader(key.groupId()));
-    }
-
-    private List<ReadRequest> takeWaiting(Predicate<ReadRequest> condition) {
-        return waiting == null ? List.of() : waiting.takeIf(condition);
+    private List<ReadRequest> takeWaiting() {
+        return waiting == null ? List.of() : waiting.takeIf(_ -> true);
     }
 
     void add(ReadyRequest request) {
@@ -475,6 +458,9 @@ final class PendingRequests {
 
     /** Handles the overwritten entries, read indexes and transfer result of an update. */
     void onUpdate(Update update) {
+        if (update.leadershipChanged && waiting != null) {
+            waiting.onLeadershipChanged();
+        }
         if (update.leadershipChanged || (update.write != null && raft.role() != RoleKind.LEADER)) {
             for (ProposalBatch lost = proposals.takeOverwritten(raft);
                     lost != null;
@@ -508,9 +494,6 @@ final class PendingRequests {
 
     /** Runs the next waiting queries again. Returns whether there were any. */
     private boolean sweep() {
-        if (waiting != null && (handle.isDivergent() || !replica.isActive())) {
-            failReads(takeWaiting(_ -> true), new FlotillaException.NoLeader(key.groupId()));
-        }
         LookupTask slice = waiting == null ? null : waiting.nextSlice(feed.appliedIndex(), services.nowNs());
         if (slice != null) {
             lookup(slice);
@@ -635,10 +618,10 @@ final class PendingRequests {
         lookups.removeIf(LookupTask::isDone);
         lookups.forEach(lookup -> lookup.collectLate(nowNs, lateReads));
         passSlowLookups(nowNs);
-        for (ReadRequest read : lateReads) { // these have their read index, so they have met no outage
+        for (ReadRequest read : lateReads) {
             services.fail(
                     read,
-                    read.hasWaited() ? WaitingQueries.stillWaiting(key.groupId()) : timeoutError(Outcome.NOT_APPLIED));
+                    read.hasWaited() ? WaitingQueries.timeoutError(read, nowNs) : timeoutError(Outcome.NOT_APPLIED));
         }
         lateReads.clear();
         reads.expire(nowNs, lateReads);
@@ -724,7 +707,7 @@ final class PendingRequests {
         awaitingReady.clear();
         all.addAll(reads.takeAll());
         all.addAll(indexedReads.take(Long.MAX_VALUE));
-        all.addAll(takeWaiting(_ -> true));
+        all.addAll(takeWaiting());
         all.addAll(changes.takeUnstarted());
         changes.retryProposals();
         return all;
@@ -737,7 +720,7 @@ final class PendingRequests {
         failAllAppended(cause);
         failReads(reads.takeAll(), cause);
         failReads(indexedReads.take(Long.MAX_VALUE), cause);
-        failReads(takeWaiting(_ -> true), cause);
+        failReads(takeWaiting(), cause);
         feed.takeLookups(cause).forEach(lookup -> abandon(lookup, cause));
         feed.handOverDeadlines(lookups);
         awaitingReady.forEach(request -> services.fail(request, cause));

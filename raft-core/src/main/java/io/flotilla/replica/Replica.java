@@ -594,9 +594,7 @@ public final class Replica extends Scheduled {
         } else if (role == RoleKind.LEADER) {
             hosts = hosts.withoutOverrides(); // a leader's own log decides the ids
         }
-        if (requests != null) {
-            requests.releaseStrandedQueries();
-        }
+
         lastRole = role;
         feed.onLeadership();
         publish();

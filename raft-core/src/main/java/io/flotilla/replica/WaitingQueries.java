@@ -1,6 +1,9 @@
 package io.flotilla.replica;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.raft.RaftNode;
+import io.flotilla.raft.RoleKind;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.request.WaitingRoom;
 import java.util.ArrayDeque;
@@ -32,7 +35,22 @@ final class WaitingQueries {
     /** No message tells that a remote caller has cancelled, so it must ask again this often. */
     private static final long HOLD_NS = 30_000_000_000L;
 
+    /**
+     * A remote caller hears this early that its query still waits, so that a long link does not hide that. It then asks
+     * again for the rest of its time, which is below {@link #EARLY_FROM_NS}.
+     */
+    private static final long EARLY_NS = 250_000_000L;
+
+    private static final long EARLY_FROM_NS = 330_000_000L;
+
+    /** A read that has been due for longer may have an answer, which a slow state machine withholds. */
+    private static final long OVERDUE_NS = 1_000_000_000L;
+
+    /** The pause shrinks when other replicas end their sweeps, so it is checked this often. */
+    private static final long MAX_POLL_NS = 50_000_000L;
+
     private final ReplicaHandle handle;
+    private final RaftNode raft;
     private final LookupServices services;
     private final WaitingRoom room;
 
@@ -51,15 +69,23 @@ final class WaitingQueries {
 
     private @Nullable LookupTask slice;
     private boolean isSweeper;
-    private long lastCostNs;
-    /** The next slice may begin {@link #CREDIT_NS} before this time. */
-    private long paidNs;
+    /** The time for choosing the reads of the last slice, unless that slice is paid. */
+    private long unpaidNs;
 
-    WaitingQueries(ReplicaHandle handle, LookupServices services, long nowNs) {
+    private long sliceCostNs;
+    /** How much more the last slice may be charged. */
+    private long allowanceNs;
+    /** The time of earlier slices that no pause had made up for at {@link #debtAtNs}. */
+    private long debtNs;
+
+    private long debtAtNs;
+
+    WaitingQueries(ReplicaHandle handle, RaftNode raft, LookupServices services, long nowNs) {
         this.handle = handle;
+        this.raft = raft;
         this.services = services;
         this.room = services.host().waitingRoom();
-        this.paidNs = nowNs;
+        this.debtAtNs = nowNs;
         this.holdEndNs = nowNs;
     }
 
@@ -72,47 +98,78 @@ final class WaitingQueries {
         return !due.isEmpty();
     }
 
-    void add(ReadRequest read, long nowNs) {
-        if (isEmpty()) {
+    /** Returns false if the read must find a leader. */
+    boolean tryAdd(ReadRequest read, long nowNs) {
+        if (isStranded(read)) {
+            return false;
+        } else if (isEmpty()) {
             holdEndNs = holdEndNs > nowNs ? holdEndNs : nowNs + HOLD_NS;
             deadlineNs = holdEndNs;
         } else if (current.size() + due.size() >= pruneAt) {
             takeIf(ReadRequest::isDone);
             pruneAt = READS_PER_SLICE + 2 * (current.size() + due.size());
         }
+        long leftNs = read.deadlineNs() - nowNs;
+        read.endEarlyBy(read.needsLeader() && leftNs > EARLY_FROM_NS ? Math.min(EARLY_NS, leftNs / 2) : 0);
         deadlineNs = Math.min(deadlineNs, read.deadlineNs());
-        (read.seenIndex() < index ? due : current).add(read);
+        keep(read, read.seenIndex() < index, nowNs);
+        return true;
+    }
+
+    /** A replica without a leader learns of no change, so it cannot tell that a query still has no answer. */
+    private boolean isStranded(ReadRequest read) {
+        return read.needsLeader() ? raft.role() != RoleKind.LEADER : read.index() < 0 && raft.leaderId() == 0;
+    }
+
+    void onLeadershipChanged() {
+        reroute(this::isStranded);
+    }
+
+    /** The router starts local reads again, and remote callers repeat theirs. */
+    private void reroute(Predicate<ReadRequest> condition) {
+        takeIf(condition).forEach(read -> services.fail(read, new FlotillaException.NoLeader(read.groupId())));
+    }
+
+    private void keep(ReadRequest read, boolean isDue, long nowNs) {
+        read.setDueSinceNs(isDue ? nowNs : Long.MAX_VALUE);
+        (isDue ? due : current).add(read);
     }
 
     /** Returns the next reads to run again; null if none is due, or it is too early. */
     @Nullable
     LookupTask nextSlice(long appliedIndex, long nowNs) {
-        if (appliedIndex > index) {
+        if (handle.isDivergent()) {
+            reroute(_ -> true); // the router refuses them
+        } else if (appliedIndex > index) {
             index = appliedIndex;
-            due.addAll(current);
+            current.forEach(read -> keep(read, true, nowNs));
             current.clear();
         }
-        if (slice != null && !isSliceRunning()) {
-            pay(slice.takeSpentNs(), nowNs);
-        }
         countSweeper();
-        if (due.isEmpty() || isSliceRunning() || paidNs - CREDIT_NS > nowNs) {
+        if (isSliceRunning()) {
+            return null;
+        }
+        pay(nowNs);
+        if (due.isEmpty() || pauseNs() > 0) {
             return null;
         }
         long startNs = services.clockNs();
         List<ReadRequest> reads = new ArrayList<>();
         while (!due.isEmpty() && reads.size() < READS_PER_SLICE) {
             ReadRequest read = due.remove();
-            if (!read.isDone()) {
-                (read.mayHaveAnswerAt(index) ? reads : current).add(read);
+            if (read.isDone()) {
+                continue;
+            } else if (read.mayHaveAnswerAt(index)) {
+                reads.add(read);
+            } else {
+                keep(read, false, nowNs);
             }
         }
-        pay(services.clockNs() - startNs, nowNs);
+        unpaidNs = services.clockNs() - startNs;
+        allowanceNs = Math.max(CREDIT_NS / TIME_DIVISOR, 2 * sliceCostNs);
+        sliceCostNs = 0;
         countSweeper();
-        if (reads.isEmpty()) {
-            return null;
-        }
-        slice = new LookupTask(handle, services, reads, true);
+        slice = reads.isEmpty() ? null : new LookupTask(handle, services, reads, true);
         return slice;
     }
 
@@ -121,13 +178,27 @@ final class WaitingQueries {
         return slice != null && slice.waitingReads().findAny().isPresent();
     }
 
-    /** A single high cost may be a pause of the process, so it counts at most twice as much as the one before. */
-    private void pay(long costNs, long nowNs) {
-        if (costNs > 0) {
-            long chargedNs = Math.min(costNs, Math.max(CREDIT_NS / TIME_DIVISOR, 2 * lastCostNs));
-            lastCostNs = chargedNs;
-            paidNs = Math.max(paidNs, nowNs) + chargedNs * TIME_DIVISOR * Math.max(1, room.addSweepers(0));
-        }
+    /**
+     * Takes off the time that has passed, and charges the last slice. A single high cost may be a pause of the process,
+     * so it counts at most twice as much as the one before.
+     */
+    private void pay(long nowNs) {
+        debtNs = Math.max(0, debtNs - (nowNs - debtAtNs) / divisor());
+        debtAtNs = nowNs;
+        long costNs = unpaidNs + (slice == null ? 0 : slice.takeSpentNs());
+        unpaidNs = 0;
+        long chargedNs = Math.min(costNs, allowanceNs);
+        debtNs += chargedNs;
+        allowanceNs -= chargedNs;
+        sliceCostNs += costNs;
+    }
+
+    private long divisor() {
+        return (long) TIME_DIVISOR * Math.max(1, room.addSweepers(0));
+    }
+
+    private long pauseNs() {
+        return debtNs * divisor() - CREDIT_NS;
     }
 
     private void countSweeper() {
@@ -142,7 +213,7 @@ final class WaitingQueries {
         if (isEmpty()) {
             return Long.MAX_VALUE;
         }
-        return due.isEmpty() ? deadlineNs : Math.min(deadlineNs, Math.max(nowNs + 1, paidNs - CREDIT_NS));
+        return due.isEmpty() ? deadlineNs : Math.min(deadlineNs, nowNs + Math.clamp(pauseNs(), 1, MAX_POLL_NS));
     }
 
     /** Fails the reads whose deadline has passed. Remote reads end their hold together, so their group wakes once. */
@@ -158,13 +229,19 @@ final class WaitingQueries {
             deadlineNs = ends ? deadlineNs : Math.min(deadlineNs, read.deadlineNs());
             return ends;
         });
-        FlotillaException cause = stillWaiting(handle.key().groupId());
-        late.forEach(read -> services.fail(read, cause));
+        late.forEach(read -> services.fail(read, timeoutError(read, nowNs)));
     }
 
-    static FlotillaException stillWaiting(long groupId) {
-        return new FlotillaException.StillWaiting(
-                "the query for group " + groupId + " had no answer yet at its deadline; ask again to keep waiting");
+    /** The error for a read that has waited. */
+    static FlotillaException timeoutError(ReadRequest read, long nowNs) {
+        String query = "the query for group " + read.groupId();
+        return read.dueSinceNs() >= nowNs - OVERDUE_NS
+                ? new FlotillaException.StillWaiting(
+                        query + " had no answer yet at its deadline; ask again to keep waiting")
+                : new FlotillaException.DeadlineExceeded(
+                        Outcome.NOT_APPLIED,
+                        query
+                                + " did not run again before its deadline; let fewer queries wait, or make their lookups faster");
     }
 
     List<ReadRequest> takeIf(Predicate<ReadRequest> condition) {

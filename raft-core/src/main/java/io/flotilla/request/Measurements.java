@@ -62,7 +62,9 @@ public final class Measurements {
     public void count(HostMetrics.Operation operation, @Nullable Throwable cause) {
         try {
             if (metrics != null && (cause == null || cause instanceof FlotillaException)) {
-                metrics.onRequest(operation, (FlotillaException) cause);
+                // A query that has waited until its deadline was served.
+                metrics.onRequest(
+                        operation, cause instanceof FlotillaException.StillWaiting ? null : (FlotillaException) cause);
             }
         } catch (Throwable e) {
             onFailure(e);

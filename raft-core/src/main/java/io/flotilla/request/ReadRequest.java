@@ -1,5 +1,6 @@
 package io.flotilla.request;
 
+import io.flotilla.model.internal.AwaitedChange;
 import org.jspecify.annotations.Nullable;
 
 /** A read from the local state machine. */
@@ -15,6 +16,11 @@ public class ReadRequest extends TimedRequest<@Nullable Object> {
     private final Object query;
     private final long index;
     private boolean needsLeader;
+
+    /** Since when a read that waits must run again; {@code Long.MAX_VALUE} if it need not. For the step worker. */
+    private long dueSinceNs = Long.MAX_VALUE;
+
+    private boolean endsEarly;
 
     /** The applied index before the last lookup that signalled "not yet"; negative if none has. */
     private volatile long seenIndex = -1;
@@ -53,6 +59,20 @@ public class ReadRequest extends TimedRequest<@Nullable Object> {
 
     public final void setSeenIndex(long index) {
         seenIndex = index;
+    }
+
+    public final long dueSinceNs() {
+        return dueSinceNs;
+    }
+
+    public final void setDueSinceNs(long timeNs) {
+        dueSinceNs = timeNs;
+    }
+
+    /** Moves the deadline of a started read forward. Only the first call counts. */
+    public final void endEarlyBy(long ns) {
+        setTimeoutNs(deadlineNs() - (endsEarly ? 0 : ns));
+        endsEarly = true;
     }
 
     /** Takes ownership of {@code change}, and releases the earlier one. A read that has ended keeps none. */

@@ -5,6 +5,7 @@ import io.flotilla.ProposalResult;
 import io.flotilla.codec.StoredRecord;
 import io.flotilla.config.Limits;
 import io.flotilla.model.EntryBlock;
+import io.flotilla.model.internal.AwaitedChange;
 import io.flotilla.model.internal.EntryKind;
 import io.flotilla.model.internal.MemoryBudget;
 import io.flotilla.statemachine.LeaderAware;
@@ -614,6 +615,8 @@ public final class ReplicaMachine {
             Object answer = machine.lookup(query);
             stop.throwIfSeen();
             return answer;
+        } catch (AwaitedChange e) {
+            throw e; // the caller must release it
         } catch (Exception e) {
             damage.onFailure(e);
             stop.throwIfSeen();

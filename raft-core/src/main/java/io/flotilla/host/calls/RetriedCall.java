@@ -8,7 +8,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Repeats a {@link GroupCall} until the group's leader has answered it. */
 public final class RetriedCall<R extends @Nullable Object> extends RetriedRequest<R> {
+    /** With less time than this, a query that still waits is not sent again. */
+    private static final long MIN_WAIT_NS = 120_000_000L;
+
     private final GroupCall<R> call;
+    /** Set if the leader has said shortly before the deadline that the query waits. */
+    private FlotillaException.@Nullable StillWaiting waiting;
 
     public RetriedCall(RequestPort requests, long groupId, GroupCall<R> call, Effect effect) {
         super(requests, groupId, effect);
@@ -30,8 +35,17 @@ public final class RetriedCall<R extends @Nullable Object> extends RetriedReques
     /** A leader reports a timeout shortly before the deadline, so that its error arrives in time. */
     @Override
     protected boolean isLastFailure(FlotillaException failure) {
-        return hasLongAttempts()
-                && failure instanceof FlotillaException.DeadlineExceeded
-                && remainingNs() <= requests.attemptTimeoutNs() / 2;
+        boolean isNearEnd = hasLongAttempts() && remainingNs() <= requests.attemptTimeoutNs() / 2;
+        if (isNearEnd && failure instanceof FlotillaException.StillWaiting answer) {
+            waiting = answer;
+            return remainingNs() <= MIN_WAIT_NS;
+        }
+        return isNearEnd && failure instanceof FlotillaException.DeadlineExceeded;
+    }
+
+    /** The last attempt of a query that waits can be shorter than a round trip. */
+    @Override
+    protected FlotillaException finalError(FlotillaException last) {
+        return waiting != null && last instanceof FlotillaException.DeadlineExceeded ? waiting : super.finalError(last);
     }
 }

@@ -95,7 +95,7 @@ public abstract class RetriedRequest<T extends @Nullable Object> extends RetryLo
 
     /** Has an outcome that covers all attempts, not only the last. */
     @Override
-    protected final FlotillaException finalError(FlotillaException last) {
+    protected FlotillaException finalError(FlotillaException last) {
         Outcome outcome = outcome();
         String message = String.valueOf(last.getMessage());
         FlotillaException failure;

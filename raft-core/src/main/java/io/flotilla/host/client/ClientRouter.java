@@ -379,15 +379,16 @@ final class ClientRouter implements ServerConnection.Events {
             read.unansweredLookups += looksUp ? 1 : 0;
             if (read.unansweredLookups > 1 && !route.lastLeader.equals(read.leader)) {
                 abandon(read, "group " + read.groupId + " got another leader before the read was answered");
+                continue;
             } else if (looksUp) {
                 checked.computeIfAbsent(route, any -> new ArrayList<>()).add(read);
             }
-        }
-        checked.forEach((route, reads) -> {
             // A leader names itself without waking its group, which any other server would do.
-            if (reads.stream().anyMatch(read -> read.unansweredLookups > 1)) {
+            if (read.unansweredLookups > (connection.isLateInPeriod() ? 0 : 1)) {
                 routes.refresh(route);
             }
+        }
+        checked.forEach((route, reads) -> {
             calls.ask(
                     connection,
                     ClientServices.LEADER,

@@ -142,7 +142,7 @@ public final class ReplicaLifecycle {
         cleanup.expedite(groupId);
         try {
             engine.threads().await(stopped, RELEASE_TIMEOUT);
-        } catch (FlotillaException.DeadlineExceeded e) {
+        } catch (FlotillaException.DeadlineExceeded | FlotillaException.Stopped e) {
             throw new FlotillaException.Unavailable(
                     Outcome.NOT_APPLIED,
                     "the previous replica of group " + groupId + " has not stopped yet; try again",

@@ -101,6 +101,7 @@ public final class UnreadCommands {
         } catch (RuntimeException e) {
             MachineOpener.close(entry.key(), machine::close);
             throw e instanceof FlotillaException.DeadlineExceeded
+                            || Thread.currentThread().isInterrupted()
                     ? new FlotillaException.Unavailable(
                             Outcome.NOT_APPLIED,
                             entry.key()

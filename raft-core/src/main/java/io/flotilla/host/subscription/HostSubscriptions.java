@@ -150,7 +150,7 @@ public final class HostSubscriptions implements HostReads.Subscriptions {
         }
         try {
             threads.await(host.threads().close(), Duration.ofMillis(timeoutMs));
-        } catch (FlotillaException.DeadlineExceeded e) {
+        } catch (FlotillaException.DeadlineExceeded | FlotillaException.Stopped e) { // an interrupt ends no close
             LOG.warn("a subscriber is still busy; its subscription ends when it returns");
         }
     }

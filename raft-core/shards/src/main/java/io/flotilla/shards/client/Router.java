@@ -350,7 +350,8 @@ public final class Router implements Sender {
         /** Doubles after each failure, so that a slow group still gets the command. */
         private long leaderTimeoutMs = FIRST_LEADER_TIMEOUT_MS;
 
-        private boolean hasWaited;
+        /** Its part of the bytes that wait for a search. It keeps them until it ends, or waits in its group. */
+        private final AtomicLong reservedBytes = new AtomicLong();
         /** A host first asks its own replica, whose build may be too old for the key. */
         private boolean isRefusedQuery;
 
@@ -399,6 +400,7 @@ public final class Router implements Sender {
 
         /** Repeats a query that has no answer yet, and lets it wait in its group. That casts no doubt on the route. */
         private void waitIn(long group) {
+            releaseBytes();
             long leftMs = Math.max(1, deadlineMs - scheduler.nowMs());
 
             Duration timeout = Duration.ofMillis(leftMs > 2 * MAX_WAIT_MS ? MAX_WAIT_MS : leftMs);
@@ -474,8 +476,7 @@ public final class Router implements Sender {
          * @param obstacle why the call has come back; null if it was not refused
          */
         void await(long first, @Nullable String obstacle) {
-            boolean isFirstWait = !hasWaited;
-            hasWaited = true;
+            boolean isFirstWait = reservedBytes.get() == 0;
             if (isFirstWait && !reserve()) {
                 return;
             }
@@ -553,7 +554,8 @@ public final class Router implements Sender {
         private boolean reserve() {
             long bytes = (long) CALL_BYTES + request.length;
             long before = waitingBytes.getAndAdd(bytes);
-            var unused = result.whenComplete((any, failure) -> waitingBytes.addAndGet(-bytes));
+            reservedBytes.set(bytes);
+            var _ = result.whenComplete((_, _) -> releaseBytes());
             if (before > MAX_WAITING_BYTES) {
                 Threads.fail(
                         result,
@@ -564,10 +566,16 @@ public final class Router implements Sender {
             return !result.isDone();
         }
 
+        private void releaseBytes() {
+            waitingBytes.addAndGet(-reservedBytes.getAndSet(0));
+        }
+
         /** Ends the call if it waits at its deadline. Timers are short, because each retains the request. */
         private void watchDeadline() {
             long leftMs = deadlineMs - scheduler.nowMs();
-            if (leftMs > 0 && !result.isDone()) {
+            if (reservedBytes.get() == 0 && !result.isDone()) {
+                return; // it waits in its group
+            } else if (leftMs > 0 && !result.isDone()) {
                 scheduler.schedule(Math.min(leftMs, Routes.LATE_MS), this::watchDeadline);
                 return;
             }

@@ -1,6 +1,6 @@
 package io.flotilla.shards.machine;
 
-import io.flotilla.request.AwaitedChange;
+import io.flotilla.model.internal.AwaitedChange;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 

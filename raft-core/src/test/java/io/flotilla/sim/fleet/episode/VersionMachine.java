@@ -1,6 +1,6 @@
 package io.flotilla.sim.fleet.episode;
 
-import io.flotilla.request.AwaitedChange;
+import io.flotilla.model.internal.AwaitedChange;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.CommandBatch;
 import io.flotilla.statemachine.ConcurrentStateMachine;
@@ -21,11 +21,18 @@ final class VersionMachine implements ConcurrentStateMachine<byte[]> {
     private final Runnable duringLookup;
     private final boolean losesWakeUps;
     private long version;
+    private boolean isSlowForAll;
 
     /** @param losesWakeUps a planted mistake: a query misses the commands that were applied during its lookup */
     VersionMachine(Runnable duringLookup, boolean losesWakeUps) {
         this.duringLookup = duringLookup;
         this.losesWakeUps = losesWakeUps;
+    }
+
+    /** Otherwise only the queries that the next command wakes are slow. */
+    VersionMachine slowForAll() {
+        isSlowForAll = true;
+        return this;
     }
 
     private static byte[] encode(long number) {
@@ -42,8 +49,11 @@ final class VersionMachine implements ConcurrentStateMachine<byte[]> {
     @Override
     public byte[] lookup(Object query) {
         long present = version;
-        duringLookup.run();
-        if (present > ByteBuffer.wrap((byte[]) query).getLong()) {
+        long after = ByteBuffer.wrap((byte[]) query).getLong();
+        if (present == after || isSlowForAll) {
+            duringLookup.run();
+        }
+        if (present > after) {
             return encode(present);
         } else if (!losesWakeUps) {
             throw NotYet.signal();

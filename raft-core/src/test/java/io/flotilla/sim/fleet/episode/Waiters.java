@@ -40,7 +40,7 @@ final class Waiters {
     }
 
     private static final Codec<Long> NUMBER = Codec.of((value, out) -> out.writeLong(value), DataInput::readLong);
-    private static final GroupCodec<Long, Long, Long> CODEC = new GroupCodec<>(NUMBER, NUMBER, NUMBER);
+    static final GroupCodec<Long, Long, Long> CODEC = new GroupCodec<>(NUMBER, NUMBER, NUMBER);
     private static final String NAME = "queue";
     private static final List<String> HOSTS = Episode.HOSTS;
     private static final Duration LONG = Duration.ofHours(1);
@@ -228,6 +228,7 @@ final class Waiters {
     }
 
     private void checkDeadlines() {
+        stage.setDelays(episode.numbers.pick(0, 40, 70));
         callers().forEach((name, caller) -> {
             var answer = GroupClient.of(caller, NAME, CODEC).read(Long.MAX_VALUE, Duration.ofSeconds(3));
             episode.until(answer::isDone, "a waiter outlasts its deadline");

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -111,6 +112,37 @@ class WaitersTest {
             assertThat(waiter.exceptionNow())
                     .isInstanceOf(FlotillaException.class)
                     .isNotInstanceOf(FlotillaException.StillWaiting.class);
+        }
+    }
+
+    @Test
+    void slowLookupsOfWaitersTakeATenthOfTheTime() {
+        try (Episode episode = new Episode(1, Invariant.CALLS_END, false)) {
+            AtomicInteger lookups = new AtomicInteger();
+            episode.machines = host -> StateMachineFactory.concurrent((_, _) -> new VersionMachine(
+                            () -> {
+                                lookups.incrementAndGet();
+                                episode.stage.block(host, 1);
+                            },
+                            false)
+                    .slowForAll());
+            Episode.HOSTS.forEach(episode::open);
+            episode.create(1, 2, "h1", "h2", "h3");
+            byte[] never =
+                    ByteBuffer.allocate(Long.BYTES).putLong(Long.MAX_VALUE).array();
+            var all = IntStream.range(0, 500)
+                    .mapToObj(_ -> episode.host(1).query(1, never, LONG))
+                    .toList();
+            episode.stage.runFor(3_000);
+            lookups.set(0);
+
+            for (long endMs = episode.stage.nowMs() + 20_000; episode.stage.nowMs() < endMs; ) {
+                episode.await(episode.host(1).propose(1, AFTER_ZERO, Episode.TIMEOUT));
+                episode.stage.runFor(20);
+            }
+
+            assertThat(lookups).hasValueBetween(1_000, 3_000);
+            assertThat(all).noneMatch(CompletableFuture::isDone);
         }
     }
 

@@ -1,4 +1,4 @@
-package io.flotilla.request;
+package io.flotilla.model.internal;
 
 /**
  * Makes a query wait as {@code NotYet} does, but only for the entries that concern it. A lookup throws a new one each
@@ -9,7 +9,7 @@ public abstract class AwaitedChange extends RuntimeException {
         super("the query has no answer yet", null, false, false);
     }
 
-    /** Whether an entry after {@code index} may have changed the answer. Exact only for the entries that are applied. */
+    /** Whether an entry after {@code index} may have changed the answer. Only applied entries count. */
     public abstract boolean mayHaveHappenedAfter(long index);
 
     /** Called once, when no query waits for this change any longer. */
