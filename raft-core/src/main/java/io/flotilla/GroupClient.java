@@ -91,8 +91,7 @@ public final class GroupClient<C, Q, R> {
     /**
      * Returns a client of whichever group has a name, without checking that there is one. Its commands and reads follow
      * the name as those of {@link NamedGroups} do. A session, a prepared command and a subscription stay with the group
-     * that the name had at their start. It refuses those of any other group than the name's
-     * present one.
+     * that the name had at their start. It refuses those of any group but the name's present one.
      *
      * <p>An index or a term belongs to one group. So {@link #groupId}, {@link #proposeInTerm}, {@link #readAtIndex},
      * {@link #staleRead}, {@link #prepare} and {@link #positionAfter} fail with {@link

@@ -159,7 +159,8 @@ final class WaitingQueries {
             ReadRequest read = due.remove();
             if (read.isDone()) {
                 continue;
-            } else if (read.mayHaveAnswerAt(index)) {
+            }
+            if (read.mayHaveAnswerAt(index)) {
                 reads.add(read);
             } else {
                 keep(read, false, nowNs);
