@@ -91,7 +91,8 @@ public final class GroupClient<C, Q, R> {
     /**
      * Returns a client of whichever group has a name, without checking that there is one. Its commands and reads follow
      * the name as those of {@link NamedGroups} do. A session, a prepared command and a subscription stay with the group
-     * that the name had at their start. It refuses those of any group but the name's present one.
+     * that the name had at their start. Those of any group but the name's present one fail with {@link
+     * FlotillaException.SessionExpired}.
      *
      * <p>An index or a term belongs to one group. So {@link #groupId}, {@link #proposeInTerm}, {@link #readAtIndex},
      * {@link #staleRead}, {@link #prepare} and {@link #positionAfter} fail with {@link
@@ -165,7 +166,9 @@ public final class GroupClient<C, Q, R> {
      */
     public CompletableFuture<Applied<R>> propose(Session session, C command, Duration timeout) {
         return sendCommand(
-                command, timeout, onlyTo(session.groupId(), (_, bytes, left) -> session.propose(bytes, left)));
+                command,
+                timeout,
+                onlyTo(session.groupId(), Outcome.NOT_APPLIED, (_, bytes, left) -> session.propose(bytes, left)));
     }
 
     /**
@@ -185,7 +188,8 @@ public final class GroupClient<C, Q, R> {
      * @return fails with {@link FlotillaException.InvalidRequest} if the command belongs to another group
      */
     public CompletableFuture<Applied<R>> submit(SessionCommand command, Duration timeout) {
-        Sender<ProposalResult> sender = onlyTo(command.groupId(), (_, _, left) -> host.propose(command, left));
+        Sender<ProposalResult> sender =
+                onlyTo(command.groupId(), Outcome.UNKNOWN, (_, _, left) -> host.propose(command, left));
         return call(() -> send(NO_PAYLOAD, true, timeout, sender), this::decodeApplied);
     }
 
@@ -304,20 +308,34 @@ public final class GroupClient<C, Q, R> {
         return target;
     }
 
-    /** Refuses the call unless the session's group is that of this client. */
-    private Sender<ProposalResult> onlyTo(long sessionGroupId, Sender<ProposalResult> sender) {
+    /**
+     * Refuses the call unless the session's group is that of this client.
+     *
+     * @param earlier what earlier calls may have done to a group whose state the name has inherited
+     */
+    private Sender<ProposalResult> onlyTo(long sessionGroupId, Outcome earlier, Sender<ProposalResult> sender) {
         return (id, payload, timeout) -> {
-            if (id == sessionGroupId) {
+            if (id == sessionGroupId || name == null) {
+                requireGroup(sessionGroupId, id);
                 return sender.send(id, payload, timeout);
             }
             // The group that this caller remembers for the name may be outdated.
-            var present = name == null
-                    ? CompletableFuture.completedFuture(id)
-                    : NamedGroups.of(host).idOf(name, timeout);
-            return Futures.then(present, presentId -> {
-                requireGroup(sessionGroupId, presentId);
-                return sender.send(presentId, payload, timeout);
-            });
+            Duration half = timeout.dividedBy(2);
+            CancellingFuture<ProposalResult> result = new CancellingFuture<>();
+            return Futures.relay(
+                    Futures.then(NamedGroups.of(host).idOf(name, half), presentId -> {
+                        if (presentId != sessionGroupId || result.isDone()) {
+                            throw new FlotillaException.SessionExpired(
+                                    earlier,
+                                    "the session belongs to group " + sessionGroupId + ", but " + describeGroup()
+                                            + " is " + presentId
+                                            + "; read the name's state before you make a new command");
+                        }
+                        CompletableFuture<ProposalResult> sent = sender.send(presentId, payload, half);
+                        result.setStep(sent);
+                        return sent;
+                    }),
+                    result);
         };
     }
 

@@ -26,6 +26,9 @@ final class WaitingQueries {
     /** Limits the time for which a sweep holds up the commands of an in-memory state machine. */
     private static final int READS_PER_SLICE = 128;
 
+    /** Slow lookups get shorter slices, so that the pause after one stays short. */
+    private static final long SLICE_NS = 20_000_000L;
+
     /** The sweeps of a host take one part in this many of a thread. */
     private static final int TIME_DIVISOR = 10;
 
@@ -73,6 +76,7 @@ final class WaitingQueries {
     private long unpaidNs;
 
     private long sliceCostNs;
+    private int sliceReads;
     /** How much more the last slice may be charged. */
     private long allowanceNs;
     /** The time of earlier slices that no pause had made up for at {@link #debtAtNs}. */
@@ -155,7 +159,10 @@ final class WaitingQueries {
         }
         long startNs = services.clockNs();
         List<ReadRequest> reads = new ArrayList<>();
-        while (!due.isEmpty() && reads.size() < READS_PER_SLICE) {
+        int limit = sliceReads == 0
+                ? READS_PER_SLICE
+                : Math.clamp(sliceReads * SLICE_NS / Math.max(1, sliceCostNs), 1, READS_PER_SLICE);
+        while (!due.isEmpty() && reads.size() < limit) {
             ReadRequest read = due.remove();
             if (read.isDone()) {
                 continue;
@@ -169,6 +176,7 @@ final class WaitingQueries {
         unpaidNs = services.clockNs() - startNs;
         allowanceNs = Math.max(CREDIT_NS / TIME_DIVISOR, 2 * sliceCostNs);
         sliceCostNs = 0;
+        sliceReads = reads.size();
         countSweeper();
         slice = reads.isEmpty() ? null : new LookupTask(handle, services, reads, true);
         return slice;

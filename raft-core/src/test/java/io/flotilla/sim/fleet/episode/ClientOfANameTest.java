@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupClient;
 import io.flotilla.NamedGroups;
+import io.flotilla.Outcome;
 import io.flotilla.fleet.names.Catalog;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.statemachine.StateMachineFactory;
@@ -31,7 +32,10 @@ class ClientOfANameTest {
             var misdirected = other.submit(command, Episode.TIMEOUT);
             episode.until(misdirected::isDone, "the call does not end");
 
-            assertThat(misdirected.exceptionNow()).isInstanceOf(FlotillaException.InvalidRequest.class);
+            assertThat(misdirected.exceptionNow())
+                    .isInstanceOfSatisfying(
+                            FlotillaException.SessionExpired.class,
+                            failure -> assertThat(failure.outcome()).isEqualTo(Outcome.UNKNOWN));
             assertThat(episode.await(acme.read(-1L, Episode.TIMEOUT))).isZero();
             episode.await(acme.submit(command, Episode.TIMEOUT));
             assertThat(episode.await(acme.submit(command, Episode.TIMEOUT)).result())
