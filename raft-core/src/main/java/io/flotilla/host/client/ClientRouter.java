@@ -384,7 +384,7 @@ final class ClientRouter implements ServerConnection.Events {
                 checked.computeIfAbsent(route, any -> new ArrayList<>()).add(read);
             }
             // A leader names itself without waking its group, which any other server would do.
-            if (read.unansweredLookups > (connection.isLateInPeriod() ? 0 : 1)) {
+            if (read.isAttended ? read.unansweredLookups > (connection.isLateInPeriod() ? 0 : 1) : looksUp) {
                 routes.refresh(route);
             }
         }
@@ -393,7 +393,10 @@ final class ClientRouter implements ServerConnection.Events {
                     connection,
                     ClientServices.LEADER,
                     route.groupId,
-                    leader -> reads.forEach(read -> read.unansweredLookups = 0),
+                    leader -> reads.forEach(read -> {
+                        read.unansweredLookups = 0;
+                        read.isAttended = true;
+                    }),
                     cause -> {});
         });
     }

@@ -56,6 +56,9 @@ final class RemoteCall {
     /** For a late read: the leader lookups in a row that its server has not answered. */
     int unansweredLookups;
 
+    /** Whether its server has answered one of those lookups, so that the read may only be waiting for a change. */
+    boolean isAttended;
+
     /** Null while the call waits for a server. */
     @Nullable
     ServerConnection connection;
